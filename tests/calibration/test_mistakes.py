@@ -32,7 +32,7 @@ MISTAKES = {
     "p99 is p98": ("metrics/latency.py", '"p99": 990', '"p99": 980'),
     "the mean is the median": ("metrics/latency.py", "ordered.mean()", "np.median(ordered)"),
     "unserved requests are left out": ("metrics/latency.py", "quantiles(response, unserved)", "quantiles(response)"),
-    "an outage includes a mean gap": ("metrics/outage.py", " - 1 / (rate * float(surge[at]))", ""),
+    "an outage includes a mean gap": ("metrics/outage.py", " - 1 / (serving * float(surge[at]))", ""),
     "a held request counts before the fault": ("metrics/fault_phases.py", "due_in(spans) & ~hit", "due_in(spans)"),
     "a surge is a failure": ("metrics/fault_phases.py", "in requests.disturbances", "in requests.faults"),
     "one rate judges every gap": ("metrics/outage.py", "chance / surge", "chance + 0 * surge"),
