@@ -12,7 +12,7 @@ from dataclasses import dataclass, replace
 import numpy as np
 from numpy.typing import NDArray
 
-from ..faults.spec import LOAD_CHANGES, FaultRecord
+from ..faults.spec import LOAD_CHANGES, SLOWING, FaultRecord
 from ..history import NEVER, OK, History
 from ..units import nanoseconds, seconds
 from .periods import lengths_outside
@@ -171,15 +171,24 @@ def unavailability(requests: Requests, *, bursts: bool = False) -> Unavailabilit
     # milliseconds there does not make an earlier outage any longer. But the harness's repair is no recovery.
     recovered = len(later) and not requests.repaired.any() and later.min() < requests.repair
     whole = tail + seconds(int(later.min()) - load_end) if recovered else math.inf
+    unended = bool(outages[-1] and whole > longest and whole - tail > thresholds[-1])
     return Unavailability(
         longest=longest,
         starts=int(starts[at]),
         threshold=float(thresholds[at]) if outages[at] else max(_resolution(requests, chance, rate), usual),
         unavailable=longest - 1 / (serving * float(surge[at])) if outages[at] else 0.0,
         rate=rate,
-        censored=bool(outages[-1] and whole > longest and whole - tail > thresholds[-1]),
+        censored=unended and not _merely_slowed(requests, int(starts[-1])),
         surge=float(surge[at]),
     )
+
+
+def _merely_slowed(requests: Requests, last_answer: int) -> bool:
+    """Whether the load ended between two answers of a system that a fault has made steadily slow."""
+    history, end = requests.history, requests.end
+    slowed = any(each.kind in SLOWING and (each.end is None or each.end >= end) for each in requests.failures)
+    under_way = (history.intended < end) & (history.completed > last_answer)
+    return bool(slowed and under_way.any() and requests.served[under_way].all() and not requests.late.any())
 
 
 def _connected_at(requests: Requests) -> int:

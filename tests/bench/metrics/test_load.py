@@ -167,6 +167,25 @@ def test_a_hiccup_at_the_end_does_not_make_an_earlier_outage_unended() -> None:
     assert (found.censored, found.longest) == (False, pytest.approx(1.51))
 
 
+@pytest.mark.parametrize(
+    ("last", "censored"),
+    [
+        ({"completed": 3200 * MS}, False),
+        ({"completed": NEVER, "outcome": INFO}, True),
+        ({"completed": 3200 * MS, "outcome": FAIL}, True),
+    ],
+)
+def test_a_load_that_ends_between_two_slow_answers_ends_in_no_outage(last: dict[str, int], censored: bool) -> None:
+    """From 1 s on, each request takes 200 ms. The load ends 150 ms after the last one was sent."""
+    slow = [FaultRecord(kind="slow-link", targets=("n1",), start=S, end=None)]
+    rows = steady(0, S, MS)
+    rows += [{"intended": at, "invoked": at, "completed": at + 200 * MS} for at in range(S, 3 * S, 200 * MS)]
+    sent = {"intended": 3 * S, "invoked": 3 * S}
+    assert unavailability(history([*rows, sent | last]), 0, 3150 * MS, slow).censored == censored
+    overdue = history([*rows, sent | last | {"completed": 4 * S}])
+    assert unavailability(overdue, 0, 3500 * MS, slow).censored
+
+
 def test_a_silence_that_ends_right_after_the_window_has_ended() -> None:
     for after, censored in ((20 * MS, False), (500 * MS, True)):
         rows = [*steady(0, 2500 * MS, 10 * MS), {"completed": 3 * S + after}]
