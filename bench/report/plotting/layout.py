@@ -28,6 +28,8 @@ WIDE_SPAN = 20
 """An axis whose values span more than this factor is logarithmic."""
 SLANTED = 16
 """Characters per line of a slanted name, where several lines have room."""
+CAPITAL = 0.3
+"""The share by which a capital letter is wider than the average character."""
 _JOINT = re.compile(r"(?<=[\s_,;:/=+-])(?=\S)|(?<=\w)(?=[(\[])|(?<=[a-z]{2})(?=[A-Z][a-z])")
 """Where a name can be broken: after a space or a sign, before a bracket, and between the words of CamelCase."""
 
@@ -221,7 +223,9 @@ def add_legend(figure: Figure, entries: Sequence[tuple[Any, str]], title: str, l
 
 def name_ticks(place: Place, positions: Sequence[float], names: Sequence[str], look: Look) -> None:
     """Write names along the x axis: wrapped if they fit that way, and otherwise slanted."""
-    room = look.characters(place.width / len(names)) if place.width / len(names) > look.font / 36 else 1
+    letters, width = "".join(names), place.width / len(names)
+    stretch = 1 + CAPITAL * sum(map(str.isupper, letters)) / max(1, len(letters))
+    room = look.characters(width / stretch) if width > look.font / 36 else 1
     lines = [_broken(name, room) for name in names]
     if all(len(each) <= 4 and max(map(len, each)) <= room for each in lines):
         place.axes.set_xticks(positions, ["\n".join(each) for each in lines], rotation=0)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from itertools import pairwise
 from pathlib import Path
 from typing import Any
 
@@ -54,6 +55,15 @@ def test_a_long_label_is_broken_and_leaves_the_bars_their_room(label: str, group
     assert "".join(lines) == label
     assert max(map(len, lines)) <= 17
     assert figure.axes[0].get_position().width > 0.75
+
+
+@pytest.mark.parametrize("groups", [2, 3, 4, 5, 6])
+def test_upright_labels_in_capitals_do_not_overlap(groups: int) -> None:
+    result = swept([({"levels": f"QUORUM/QUORUM{at}"}, cell()) for at in range(groups)])
+    figure = bench.plot(result, kind="bar", y="p99")
+    figure.draw_without_rendering()
+    boxes = [each.get_window_extent() for each in figure.axes[0].get_xticklabels() if not each.get_rotation()]
+    assert not any(left.overlaps(right) for left, right in pairwise(boxes))
 
 
 def test_a_line_does_not_pass_through_a_bound() -> None:
