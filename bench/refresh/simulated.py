@@ -14,8 +14,10 @@ import msgspec
 
 from ..results.result import SweepResult
 from ..results.store import Row
+from ..sweep import Sweep
 from ..sweep.published import LIVE, SIMULATED, LiveTrials, Ran, write_basis
 from ..sweep.publishing import Publication, Target, gather, write
+from ..sweep.runtimes import only_live
 from .recorded import Recorded, point_of
 
 
@@ -30,11 +32,23 @@ def simulate(recorded: Recorded, folder: Path, jobs: int | None) -> Iterator[Pub
     with tempfile.TemporaryDirectory() as scratch:
         options = replace(recorded.options, live=0, out=Path(scratch, "run"), jobs=jobs, plain=True)
         with contextlib.redirect_stdout(io.StringIO()):
-            result = recorded.sweep.run(options, recorded.script.name)
+            result = _without_live_cells(recorded).run(options, recorded.script.name)
         if result.interrupted:
             raise KeyboardInterrupt
         new = gather(recorded.sweep, options, result, Target(recorded.script, recorded.record.words[2], folder))
         yield new if live is None else _with_live(new, recorded, live)
+
+
+def _without_live_cells(recorded: Recorded) -> Sweep:
+    """The sweep with no seeds for the cells that can only run live, for whose sake it would refuse to start."""
+    sweep, live = recorded.sweep, [cell.point for cell in recorded.grid if only_live(cell)]
+
+    def enough(**point: object) -> int | None:
+        if any(point.items() <= each.items() for each in live):  # a cell's point also has the axes of its faults
+            return 0
+        return None if sweep.enough is None else sweep.enough(**point)
+
+    return replace(sweep, enough=enough) if live else sweep
 
 
 def _with_live(new: Publication, recorded: Recorded, live: LiveTrials) -> Publication:

@@ -203,7 +203,7 @@ def _size(ran: Description, cells: Sequence[Cell], trials: dict[tuple[int, str],
     if ran.searches is not None or ran.decide:
         live_words = ["--live", str(ran.live)] if ran.live else ["--no-live"]
         return ["--seeds", str(ran.seeds), *live_words, *["--decide"] * ran.decide]
-    for cell in cells:
+    for cell in (each for each in cells if ran.live or not only_live(each)):
         simulated = ran.seeds and not only_live(cell)
         done = len(trials[cell.index, "sim" if simulated else "ray"])
         unfinished = ran.precision is not None and simulated and done not in ran.precision.looks()

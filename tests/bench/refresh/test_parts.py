@@ -101,6 +101,14 @@ def test_the_simulated_part_is_repeated_and_joined_with_the_stored_live_trials()
         regenerate(FOLDER, 1, live=True)
 
 
+def test_a_trial_that_asks_to_run_live_does_not_keep_the_others_from_being_simulated() -> None:
+    Path("installed").touch()
+    asking = SCRIPT.replace("Trial(protocol", 'Trial(runtime="ray" if system == "real" else "sim", protocol')
+    TOY.write_text(asking.replace('enough=lambda system: None if system == "ours" else 0,', ""))
+    regenerate(FOLDER, 1, live=False)
+    assert "| ours ray | 1 |\n| ours sim | 2 |\n| real ray | 1 |\n" in (FOLDER / "table.md").read_text()
+
+
 @pytest.mark.long
 def test_a_result_without_stored_live_trials_stays_and_points_to_the_new_simulated_part() -> None:
     (FOLDER / LIVE).unlink()
