@@ -209,8 +209,15 @@ def _own_rate(requests: Requests, warmup: int, outages: int = 1) -> float:
     """The :func:`completion_rate` that the trial would have without its surges and ramps."""
     first_fault = requests.faults[0].start if requests.faults else None  # steady time is real time up to here
     start, end = requests.steady(np.array([warmup, requests.end])).tolist()
-    times = requests.steady(_answers(requests.history, 0, requests.end))
-    return completion_rate(times, start, end, first_fault, outages)
+    times = _answers(requests.history, 0, requests.end)
+    steady = completion_rate(requests.steady(times), start, end, first_fault, outages)
+    if requests.rates is None or end <= 0:
+        return steady
+    # A saturated system answers no faster under a surge, which steady time mistakes for a lower rate. It would have
+    # kept up with the trial's own rate, as far as it was seen to answer that fast.
+    seen = completion_rate(times, warmup, requests.end, first_fault, outages)
+    asked = (requests.served | requests.repaired) & (requests.history.intended < requests.end)
+    return max(steady, min(seen, int(np.count_nonzero(asked)) / seconds(end)))
 
 
 def _resolution(requests: Requests, chance: float, rate: float) -> float:

@@ -156,14 +156,17 @@ class Requests:
     def normal_latency(self) -> int:
         """The highest latency before the first fault, or in the first half of a load without faults.
 
-        If a fault came before any answer, the first request shows it, because nothing was queued before that one.
+        If the load changed before any answer, the requests that were due ahead of that change show it.
+        If a failure came before any answer, the first request shows it, because nothing was queued before that one.
         Normal is then up to twice the time that it took outside of failures.
         """
         history, took, served = self.history, self.took, self.served & (self.history.intended < self.end)
         if not served.any():
             return 0
         calm = history.completed < self.faults[0].start if self.faults else history.intended < self.end // 2
-        for rows in (served & calm & ~self.connecting, served & calm):
+        unharmed = history.completed < (self.failures[0].start if self.failures else self.end)
+        ahead = unharmed & (history.intended < (self.faults[0].start if self.faults else 0))
+        for rows in (served & calm & ~self.connecting, served & calm, served & ahead):
             if rows.any():
                 return int(took[rows].max())
         first, failures = np.flatnonzero(served)[:1], [period_of(each, self.end) for each in self.failures]
