@@ -66,8 +66,10 @@ class Comparison:
         # Random arrivals may exceed the capacity for a good part of a trial although their stated rate does not.
         drawn = [model.offered([(at * end / 8, (at + 2) * end / 8)]) / (end / 4) for at in range(7)]
         if left <= 3 or (max(stated) < (1 - MARGIN) * capacity and max(drawn) < capacity):
-            changed_in_the_last_cycle = any(until > end for _, until in schedule.changed)
-            return None if changed_in_the_last_cycle and model.backlog(model.duration) > 3 else False
+            # Whole cycles say nothing about a rate that changed after them, or rose above the capacity near their end.
+            ends_above = schedule.rate_at(model.duration) > capacity
+            changed_late = any(until > end or ends_above for _, until in schedule.changed)
+            return None if changed_late and model.backlog(model.duration) > 3 else False
         # Clients see the queue grow only through the requests that are answered before the load ends.
         seen = max((due for due, answer in model.requests if answer <= end), default=0)
         for since in (max(start, at) for at in edges if max(start, at) < seen):

@@ -1,11 +1,13 @@
-"""Whole schedules of load, distance and pauses for one server with a queue, drawn by Hypothesis."""
+"""Whole schedules of load, distance and pauses for one server with a queue.
+
+They are not drawn by Hypothesis, whose examples depend on the constants in whichever modules have been imported.
+"""
 
 from __future__ import annotations
 
 from dataclasses import dataclass
+from random import Random
 from typing import Any
-
-from hypothesis import strategies as st
 
 from .model import Model, Period
 
@@ -87,46 +89,44 @@ class Schedule:
         return Model(due, self.service, self.delay, self.paused, self.duration)
 
 
-def _shares(low: int, high: int, of: float) -> st.SearchStrategy[float]:
+def _share(random: Random, low: int, high: int, of: float) -> float:
     """From ``low`` to ``high`` percent of a number."""
-    return st.sampled_from([round(percent * of / 100, 4) for percent in range(low, high + 1)])
+    return round(random.randint(low, high) * of / 100, 4)
 
 
-@st.composite
-def _pauses(draw: st.DrawFn, duration: float, shapes: tuple[str, ...]) -> tuple[Pause, ...]:
-    shape = draw(st.sampled_from(shapes))
+def _pauses(random: Random, duration: float, shape: str) -> tuple[Pause, ...]:
     if shape == "none":
         return ()
     if shape == "repeated":
-        every = draw(_shares(5, 30, duration))
-        length = draw(st.just(0.005) | _shares(5, 60, every))
-        return (Pause(draw(_shares(2, 25, duration)) + OFF_BEAT_S, length + OFF_BEAT_S, every + 3 * OFF_BEAT_S),)
-    length = draw(st.just(0.005) | _shares(3, 35, duration))
-    first = Pause(draw(_shares(15, 70, duration)) + OFF_BEAT_S, length + OFF_BEAT_S)
+        every = _share(random, 5, 30, duration)
+        length = random.choice([0.005, _share(random, 5, 60, every)])
+        return (Pause(_share(random, 2, 25, duration) + OFF_BEAT_S, length + OFF_BEAT_S, every + 3 * OFF_BEAT_S),)
+    length = random.choice([0.005, _share(random, 3, 35, duration)])
+    first = Pause(_share(random, 15, 70, duration) + OFF_BEAT_S, length + OFF_BEAT_S)
     if shape == "single":
         return (first,)
-    return first, Pause(first.at + draw(_shares(10, 80, first.length)), draw(_shares(3, 25, duration)) + OFF_BEAT_S)
+    return first, Pause(first.at + _share(random, 10, 80, first.length), _share(random, 3, 25, duration) + OFF_BEAT_S)
 
 
-@st.composite
-def schedules(
-    draw: st.DrawFn,
+def drawn(
+    number: int,
     shapes: tuple[str, ...] = ("single", "repeated", "overlapping", "none"),
     kinds: tuple[str, ...] = ("", "surge", "ramp"),
 ) -> Schedule:
-    service, duration = draw(st.sampled_from([0.01, 0.005, 0.02])), draw(st.sampled_from([3, 2, 5, 8]))
-    utilization, change = draw(_shares(25, 95, 1) | _shares(25, 200, 1)), None
-    if kind := draw(st.sampled_from(kinds)):
-        factor = round(draw(_shares(10, 250, 1)) / utilization, 2)
-        change = Change(kind, draw(_shares(10, 70, duration)) - OFF_BEAT_S, draw(_shares(10, 90, duration)), factor)
+    """A random schedule, which is always the same for the same arguments."""
+    random = Random(number)
+    service, duration = random.choice([0.01, 0.005, 0.02]), random.choice([3, 2, 5, 8])
+    utilization, change = _share(random, 25, random.choice([95, 200]), 1), None
+    if kind := random.choice(kinds):
+        factor = round(_share(random, 10, 250, 1) / utilization, 2)
+        change = Change(kind, _share(random, 10, 70, duration) - OFF_BEAT_S, _share(random, 10, 90, duration), factor)
     return Schedule(
         service=service,
-        delay=draw(st.sampled_from([0.001, 0.01, 0.05, 0.15])),
+        delay=random.choice([0.001, 0.01, 0.05, 0.15]),
         rate=round(utilization / service, 2),
         duration=duration,
-        arrival=draw(st.sampled_from(["constant", "poisson"])),
-        pauses=draw(_pauses(duration, shapes)),
+        arrival=random.choice(["constant", "poisson"]),
+        pauses=_pauses(random, duration, random.choice(shapes)),
         change=change,
-        # With integers(), the draws would depend on the constants in the modules that other tests have imported.
-        seed=draw(st.sampled_from(range(1, 101))),
+        seed=random.randint(1, 100),
     )

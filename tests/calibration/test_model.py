@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import ast
 import tempfile
+from collections.abc import Sequence
+from itertools import product
 from pathlib import Path
+from random import Random
 from typing import Any
 
 import pytest
-from hypothesis import HealthCheck, Phase, given, seed, settings
-from hypothesis import strategies as st
 
 import bench
 from bench.report.capacity import doubts
@@ -19,15 +20,8 @@ from tests.effort import amount
 
 from . import model
 from .agreement import Comparison
-from .schedules import Pause, Schedule, schedules
+from .schedules import Change, Pause, Schedule, drawn
 from .systems import run
-
-
-def drawn(count: int) -> settings:
-    unchecked = list(HealthCheck)
-    return settings(
-        max_examples=count, database=None, deadline=None, phases=[Phase.generate], suppress_health_check=unchecked
-    )
 
 
 def test_the_model_imports_only_the_standard_library() -> None:
@@ -45,11 +39,45 @@ def test_the_model_by_hand() -> None:
 
 
 @pytest.mark.quick
-@seed(1)
-@drawn(amount(2000, share=40))
-@given(schedules())
-def test_the_simulator_agrees(schedule: Schedule) -> None:
-    assert Comparison.of(schedule).disagreements() == []
+@pytest.mark.parametrize("number", range(amount(2000, share=40)))
+def test_the_simulator_agrees(number: int) -> None:
+    assert Comparison.of(drawn(number)).disagreements() == []
+
+
+LIMITS = {
+    "overload by a ramp in the last cycle": Schedule(
+        service=0.01, delay=0.01, rate=31, duration=5, arrival="constant", seed=36,
+        pauses=(Pause(0.700137, 0.826137, 1.400411),), change=Change("ramp", 3.249863, 2.15, 6.97),
+    ),
+    "overload for one cycle after a lower rate": Schedule(
+        service=0.005, delay=0.001, rate=106, duration=5, arrival="constant", seed=15,
+        pauses=(Pause(0.300137, 0.870137, 1.500411),), change=Change("surge", 2.549863, 0.75, 0.19),
+    ),
+    "a queue and a failure before the first answer": Schedule(
+        service=0.02, delay=0.15, rate=51.5, duration=3, arrival="poisson", seed=53,
+        pauses=(Pause(0.270137, 0.005137, 0.270411),), change=Change("surge", 0.629863, 1.26, 0.86),
+    ),
+}  # fmt: skip
+
+
+@pytest.mark.xfail(strict=True, raises=AssertionError, reason="docs/accuracy.md lists it as a limit")
+@pytest.mark.parametrize("name", LIMITS)
+def test_the_simulator_agrees_on_a_trial_that_is_too_short(name: str) -> None:
+    assert Comparison.of(LIMITS[name]).disagreements() == []
+
+
+def test_an_early_surge_beyond_the_capacity_does_not_shorten_the_outage() -> None:
+    """The server is still working off the surge when it pauses, so the gap is the pause and one service time."""
+    pauses, surge = (Pause(at=1.56, length=1.0),), Change("surge", at=0.3, length=1.08, factor=6)
+    schedule = Schedule(service=0.02, delay=0.15, rate=20, duration=3, arrival="constant", pauses=pauses, change=surge)
+    assert Comparison.of(schedule).result.unavailable_s == pytest.approx(1.0 + 0.02 - 1 / 20, abs=0.02)
+
+
+def test_a_surge_before_the_first_answer_is_served_no_faster_than_the_capacity() -> None:
+    surge = Change("surge", at=0.2, length=0.96, factor=4.26)
+    schedule = Schedule(service=0.02, delay=0.15, rate=15.5, duration=2, arrival="constant", pauses=(), change=surge)
+    _, during, _ = Comparison.of(schedule).result.stages
+    assert during.served_ops_s <= 50 < during.offered_ops_s
 
 
 def test_repeated_pauses_from_the_start_do_not_shorten_the_outage() -> None:
@@ -66,15 +94,9 @@ def test_repeated_pauses_from_the_start_do_not_shorten_the_outage() -> None:
 @pytest.mark.long
 def test_actors_agree(ray_session: Any) -> None:
     found = {}
-
-    @seed(1)
-    @drawn(20)
-    @given(schedules())
-    def compare(schedule: Schedule) -> None:
+    for schedule in map(drawn, range(20)):
         if disagreements := Comparison.of(schedule, ray_session).disagreements():
             found[schedule] = disagreements
-
-    compare()
     assert not found, f"these were not measured in time: {found}"
 
 
@@ -86,10 +108,9 @@ def searched(protocol: str, **options: Any) -> tuple[float | None, SweepResult]:
 
 
 @pytest.mark.quick
-@seed(1)
-@drawn(amount(120, share=30))
-@given(schedules(shapes=("repeated", "none", "single"), kinds=("",)))
-def test_a_search_finds_the_capacity_or_says_why_not(schedule: Schedule) -> None:
+@pytest.mark.parametrize("number", range(amount(120, share=30)))
+def test_a_search_finds_the_capacity_or_says_why_not(number: int) -> None:
+    schedule = drawn(number, shapes=("repeated", "none", "single"), kinds=("",))
     found, result = searched("ring", **schedule.options())
     paused, right = schedule.paused, 1 / schedule.service
     if len(paused) > 1:
@@ -105,20 +126,24 @@ def test_a_search_finds_the_capacity_or_says_why_not(schedule: Schedule) -> None
 
 LINKS = {"value_bytes": 10_000, "bandwidth": 1e6, "workload": "write-only", "arrival": "constant", "duration": 3}
 """Each link carries 100 writes per second."""
-REPLICATED = st.sampled_from(("raft", "paxos", "vr", "zab", "chain", "primary"))
-NEGLIGIBLE = st.builds(
-    "{} at {}ms for 1ms{}".format,
-    st.sampled_from(("pause n2", "slow-link n3 by 100us", "slow-node n1 by 2x")),
-    st.sampled_from((203, 17, 1501)),
-    st.sampled_from((" every 500ms", " every 50ms", " every 1100ms", "")),
-)
-DELAYS = st.sampled_from(("1ms", "20ms"))
+REPLICATED = ("raft", "paxos", "vr", "zab", "chain", "primary")
+NEGLIGIBLE = [
+    f"{fault} at {at}ms for 1ms{repeat}"
+    for fault in ("pause n2", "slow-link n3 by 100us", "slow-node n1 by 2x")
+    for at in (203, 17, 1501)
+    for repeat in (" every 500ms", " every 50ms", " every 1100ms", "")
+]
+RATES, DELAYS = (140, 30, 60, 250), ("1ms", "20ms")
+
+
+def combinations(count: int, *choices: Sequence[Any]) -> list[tuple[Any, ...]]:
+    return Random(1).sample(list(product(*choices)), count)
 
 
 @pytest.mark.quick
-@seed(1)
-@drawn(amount(150, share=25))
-@given(REPLICATED, st.sampled_from((140, 30, 60, 250)), DELAYS, NEGLIGIBLE)
+@pytest.mark.parametrize(
+    ("protocol", "rate", "delay", "fault"), combinations(amount(150, share=25), REPLICATED, RATES, DELAYS, NEGLIGIBLE)
+)
 def test_a_negligible_fault_changes_no_verdict(protocol: str, rate: int, delay: str, fault: str) -> None:
     calm, disturbed = (run(protocol, rate=rate, latency=delay, fault=each, **LINKS)[0] for each in ([], [fault]))
     assert calm.overloaded or rate < 100
@@ -126,9 +151,9 @@ def test_a_negligible_fault_changes_no_verdict(protocol: str, rate: int, delay: 
     assert (disturbed.verdict, disturbed.overloaded) == (calm.verdict, calm.overloaded)
 
 
-@seed(1)
-@drawn(amount(24, share=12))
-@given(REPLICATED, DELAYS, NEGLIGIBLE)
+@pytest.mark.parametrize(
+    ("protocol", "delay", "fault"), combinations(amount(24, share=12), REPLICATED, DELAYS, NEGLIGIBLE)
+)
 def test_a_negligible_fault_changes_no_capacity(protocol: str, delay: str, fault: str) -> None:
     calm, disturbed = (searched(protocol, latency=delay, fault=each, **LINKS)[0] for each in ([], [fault]))
     assert disturbed == pytest.approx(calm, rel=RESOLUTION)
