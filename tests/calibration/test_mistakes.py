@@ -56,6 +56,8 @@ def battery_with(file: str, right: str, wrong: str, folder: Path) -> subprocess.
     planted.write_text(planted.read_text().replace(right, wrong))
     # -P and append keep the checkout's own package from coming first.
     command = [sys.executable, "-P", "-m", "pytest", "--import-mode=append", "-x", "-p", "no:cacheprovider", *BATTERY]
+    # A live test can fail on a busy machine, which would pass for a caught mistake.
+    command += ["-m", "not live and not alone"]
     environment = {name: value for name, value in os.environ.items() if name != LONG}
     environment["PYTHONPATH"] = os.pathsep.join([str(folder), str(ROOT)])
     return subprocess.run(command, cwd=ROOT, env=environment, capture_output=True, text=True, check=False)
