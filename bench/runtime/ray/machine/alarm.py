@@ -77,6 +77,10 @@ class Alarm:
         if when < self._armed:
             self._arm(when)
 
+    def has_call_by(self, when: int) -> bool:
+        """Whether a call of :meth:`at` for that time or an earlier one has yet to be made."""
+        return bool(self._heap) and self._heap[0][0] <= when
+
     def timer(self, delay: int, when: int, node: Timed, engine: Any, timer: Any) -> None:
         """Call ``node.expire(engine, timer, when)`` at ``when``, in ``delay`` ns, if that is still its deadline."""
         if delay < _FAR:

@@ -280,10 +280,11 @@ class Wires:
         now = monotonic_ns()
         at_once = 0
         for when in arrivals:
-            if when <= now:
+            # After a pause, the alarm may still hold an earlier message of this link, which must not be overtaken.
+            if when <= now and not (injector.held and self._alarm.has_call_by(when)):
                 self._arrive(node, kind, name, message)
                 at_once += 1
-            elif injector.held > BUFFER_LIMIT:
+            elif when > now and injector.held > BUFFER_LIMIT:
                 node.counters[DROPPED] += 1
                 node.counters[OVERFLOWED] += 1
                 self._note_loss(node, source, message)

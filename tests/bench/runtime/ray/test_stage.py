@@ -13,6 +13,7 @@ from typing import Any, ClassVar
 import msgspec
 import pytest
 
+from bench.network.latency import Constant
 from bench.runtime.ray.links.link import Inbound
 from bench.runtime.ray.machine.alarm import Alarm
 from bench.runtime.ray.node import stage as stage_module
@@ -204,6 +205,22 @@ def test_messages_reach_nodes_and_children_on_both_hosts(tmp_path: Path) -> None
         assert both.node("n2").heard == [("n1", 1)] and both.node("n3").heard == [("n1", 2)]
         assert both.node("n2").tally.seen == [3] and both.node("n2").odd == [3]
         assert both.node("n3").tally.seen == [4]
+
+    run(scenario, tmp_path)
+
+
+def test_a_pause_does_not_reorder_a_link_with_a_constant_delay(tmp_path: Path) -> None:
+    """When the process continues, one message is overdue in the alarm, and a later one in the socket."""
+
+    async def scenario(both: Pair) -> None:
+        wires = both.stage_of("n2").wires
+        wires.apply_conditions(Conditions(1, {"n1": {"n2": LinkTrouble(extra=(Constant(50_000_000),))}}))
+        both.say("n1", "n2", Count(1))
+        await until(lambda: wires._injectors)
+        both.say("n1", "n2", Count(2))
+        sleep(0.06)  # as by SIGSTOP
+        await until(lambda: len(both.node("n2").heard) == 2)
+        assert both.node("n2").heard == [("n1", 1), ("n1", 2)]
 
     run(scenario, tmp_path)
 
