@@ -6,6 +6,7 @@ import asyncio
 from array import array
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
+from importlib import import_module
 from pathlib import Path
 from time import process_time_ns
 from typing import Any
@@ -55,6 +56,8 @@ class Generator:
         hand_over: HandOver,
         part: Part | None = None,
     ) -> None:
+        # The final read's np.unique would import this while requests are open, and so add to their latency.
+        import_module("numpy.ma")
         max_open = in_flight(trial, family).of(part, trial.workload.clients)
         arguments: dict[str, Any] = {"max_open": max_open, "part": part, "ahead": True, "params": trial.params}
         self.load = make_load(trial.workload, trial.seed, trial.duration, family, faults=trial.faults, **arguments)
