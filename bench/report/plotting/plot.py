@@ -146,7 +146,7 @@ class Plot:
 
     def fitted(self) -> Plot:
         """The plot with no more panels, lines and labels than can be read. It says what it leaves out."""
-        plot = self
+        plot = self._with_distinct_titles()
         while len(plot.panels()) > MOST_PANELS and len(plot.panel_axes) > 1:
             axis = plot.panel_axes[0]
             held = plot.groups[0].point[axis]
@@ -166,6 +166,15 @@ class Plot:
             said = f"{MOST_LINES} of {plural(len(lines), 'line')} by {names} are drawn."
             plot = replace(plot, groups=kept, omitted=(*plot.omitted, said))
         return plot._first_searches() if plot.each_seed else plot
+
+    def _with_distinct_titles(self) -> Plot:
+        """A script's ``outage_s`` has the same title as ``unavailable_s``, and it is the script's that keeps it."""
+        taken = {each.title for each in self.y if each.own}
+        metrics = (
+            replace(each, title=f"built-in {each.title}") if each.built_in and each.title in taken else each
+            for each in self.y
+        )
+        return replace(self, y=tuple(metrics))
 
     def _first_searches(self) -> Plot:
         seeds = sorted({trial.seed for group in self.groups for trial in group.trials})

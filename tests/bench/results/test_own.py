@@ -13,6 +13,7 @@ from bench.metrics.catalog import OPTIONAL
 from bench.report.benchmark.table import scores_of
 from bench.report.downloads import cells_frame
 from bench.report.model import cell_table
+from bench.report.plotting.request import Request, requested
 from bench.results.own import OVER_AXES
 from bench.results.result import SweepResult, observed, observed_value
 from bench.results.store import metrics
@@ -85,6 +86,13 @@ def test_the_tables_show_it_without_the_unit_of_the_built_in_one() -> None:
             [("p50", 9), ("throughput loss", 70)],
         )
     assert cells_frame(result)["throughput_loss_median"][0] == 70
+
+
+def test_a_plot_tells_it_from_a_built_in_metric_with_the_same_title() -> None:
+    result = by_nodes(measuring({"outage_s": 7.0}), measuring({"outage_s": 3.0}))
+    plot = requested(result, Request(y=["outage_s", "unavailable_s", "p50"]))
+    assert [each.title for each in plot.y] == ["outage", "built-in outage", "p50"]
+    assert plot.groups[0].estimate(plot.y[0]).value == 7
 
 
 def test_a_goal_bounds_it_as_a_plain_number() -> None:
