@@ -7,7 +7,7 @@ STAMP := $(VENV)/.installed
 # Tests start hundreds of processes, each of which would compile the whole package anew.
 unexport PYTHONDONTWRITEBYTECODE
 
-.PHONY: setup no-python demo test test-all test-rest live pure slow-list lint results renew docs long near bench lowest clean
+.PHONY: setup no-python demo test test-all test-rest live pure slow-list lint results renew performance docs long near bench lowest clean
 
 setup: $(STAMP)
 
@@ -44,6 +44,10 @@ results: setup
 # Rewrites transcripts, and the noted seeds and scenarios of mutants, after a change of a protocol (docs/testing.md).
 renew: setup
 	$(BIN)/python -m tests.renew $(ARGS)
+
+# Rewrites the table of simulated performance, tests/protocols/performance.md. ARGS names protocols.
+performance: setup
+	$(BIN)/python -m tests.protocols.performance $(ARGS)
 
 # The manual as a static site with a search, in build/site. It needs no network and no server.
 docs: setup
