@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 from . import limits
 from .errors import UsageError, unknown_name
-from .python.values import as_typed, axis_values, param_text
+from .python.values import REGIONS, as_typed, axis_values, param_text
 
 if TYPE_CHECKING:
     from protocols.family import Family
@@ -92,7 +92,8 @@ def _typed(name: str, value: Any) -> str:
     """A range, choices or one value as they would be typed."""
     limits.check_depth(value, name)
     if isinstance(value, list | range):
-        return ",".join(_typed(name, each) for each in limits.CANDIDATES.listed(value, f"{name} has too many values"))
+        choices = limits.CANDIDATES.listed(value, f"{name} has too many values")
+        return ",".join(_typed(name, as_typed(name, each) if name in REGIONS else each) for each in choices)
     if isinstance(value, tuple):
         if len(value) != 2:
             raise UsageError(f"{name}={value} is not a range: give (low, high), or a list of choices")

@@ -21,13 +21,14 @@ from ..trial import Trial
 from ..trial.capacity import MAX, RATE
 from ..trial.leader_region import can_place_leader
 from ..trial.mutation import load_family
-from ..trial.params import Parameter, check_units, describe, format_value, parse_param, seed_names
+from ..trial.params import Parameter, check_units, client_names, describe, format_value, parse_param, seed_names
 from ..trial.programs import is_program
 from ..units import seconds
 from . import programs, variants
-from .build import DURATION_WITH_FAULTS, NO_NEMESIS, RunOptions, build_trial, duration_of
+from .alike import cell_trial
+from .build import DURATION_WITH_FAULTS, NO_NEMESIS, RunOptions, duration_of
 from .input_notes import input_notes
-from .systems import DURATION, for_system, is_system, random_faults
+from .systems import DURATION, default_nodes, for_system, is_system, random_faults
 from .trial_options import OPTIONS, converted
 from .variants import Variant
 
@@ -39,7 +40,7 @@ VARIED = (
     "nodes", "clients", "threads", "rate", "arrival", "workload", "keys", "distribution", "skew", "zipf", "value_bytes",
     "network", "loss", "duplication", "fifo", "bandwidth", "clock_drift_ppm", "link", "actor_nodes", "restart",
     "generators", "write_share", "conflict_share", "leader_region", "preload", "machine_per_server", "key_draw",
-    "insert_share", *TIMES,
+    "insert_share", "server_regions", "client_regions", *TIMES,
 )  # fmt: skip
 """The options of ``bench run`` that can be axes."""
 NO_PLACEHOLDERS = (
@@ -145,6 +146,8 @@ class Subject:
         """Whether an axis means something to one of the protocols."""
         if programs.is_axis(name):
             return is_program(self.names[protocol])
+        if owners := [each for each, family in self._families.items() if name in client_names(family)]:
+            return protocol in owners
         if name == "leader_region" and any(map(can_place_leader, self._families.values())):
             return can_place_leader(self._families[protocol])
         return name not in self.parameters or protocol in self.parameters[name]
@@ -257,7 +260,7 @@ class Subject:
         return input_notes(self.options, {self.varied[name]: grid[name] for name in axes})
 
     def trial(self, /, **point: Any) -> Trial:
-        """The trial that ``bench run`` would run with these values. ``protocol`` and ``seed`` may be among them.
+        """The trial of the cell with these values (see :mod:`.alike`). ``protocol`` and ``seed`` may be among them.
 
         Raises:
             UsageError: it is invalid.
@@ -287,7 +290,15 @@ class Subject:
         if not given.get("torture"):  # that draws its own parameters
             params += self._own_draws(protocol, params)
         given = self._with_faults(given, point)
-        return self._build(vars(RunOptions(protocol=self.names[protocol], param=tuple(params), **given)))
+        options = RunOptions(protocol=self.names[protocol], param=tuple(params), **given)
+        return self._build(vars(options), self._sizes_differ(varied))
+
+    def _sizes_differ(self, axes: Iterable[str]) -> bool:
+        """Whether the cells may differ in their servers: by an axis, a variant, or the default of a real system."""
+        names = (*axes, *(name for settings in self._settings.values() for name in settings))
+        if any(self.varied.get(name) in ("nodes", "server_regions") for name in names):
+            return True
+        return "nodes" not in self.options and len(set(map(default_nodes, self.names.values()))) > 1
 
     def _with_seed(self, text: str, protocol: str, seed: int | None) -> str:
         """A ``--param`` with the seed filled in. A study builds its trials without one, and sets it afterwards."""
@@ -317,7 +328,7 @@ class Subject:
             return value
         return value, type(value)(value * ratio)
 
-    def _build(self, given: dict[str, Any]) -> Trial:
+    def _build(self, given: dict[str, Any], sizes_differ: bool) -> Trial:
         names = tuple(dict.fromkeys(self.names.values()))
         real = [name for name in names if is_system(name)]
         if real and self.runtime != "ray":
@@ -329,7 +340,7 @@ class Subject:
             if given["protocol"] in real:
                 given = for_system(given)
             given["duration"] = given["duration"] or DURATION
-        return programs.alike(build_trial(RunOptions(**given)), names)
+        return cell_trial(RunOptions(**given), names, sizes_differ=sizes_differ)
 
 
 def _typed(name: str, value: Any) -> str:

@@ -40,6 +40,7 @@ from ..workload.maelstrom import LIN_KV
 from ..workload.shares import mix_of_writes, with_conflicts
 from ..workload.spec import FUNCTIONS, PLAIN, PRESETS, SKEWED, Workload
 from . import programs
+from .regions import server_count, with_regions
 from .workload_file import expanded
 
 DURATION = {"sim": NS_PER["s"], "ray": 10 * NS_PER["s"]}
@@ -125,6 +126,8 @@ class RunOptions:
     machine_per_server: bool = False
     key_draw: str | None = None
     insert_share: float | None = None
+    server_regions: str | None = None
+    client_regions: str | None = None
 
 
 def duration_of(text: str, what: str) -> int:
@@ -345,7 +348,7 @@ def build_trial(options: RunOptions) -> Trial:
         UsageError: with one sentence for the first option that is wrong.
     """
     if not options.torture:
-        options = RunOptions(**expanded(vars(options)))
+        options = RunOptions(**expanded(vars(options)) | {"nodes": server_count(options.nodes, options.server_regions)})
     options = programs.completed(options)
     family = load_family(options.protocol, options.mutant)
     check_units(family, options.param)
@@ -398,6 +401,7 @@ def build_trial(options: RunOptions) -> Trial:
             machine_per_server=options.machine_per_server or None,
         ),
     )
+    trial = with_regions(trial, options.server_regions, options.client_regions)
     check_leader_region(trial, family)
     if faults:
         check_schedule(trial, faults, remedy="raise --duration")

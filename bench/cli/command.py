@@ -17,6 +17,7 @@ from ..hunt.extremes import NONE
 from ..hunt.torture import torture
 from ..network.latency import Constant
 from ..network.measured import file_of
+from ..network.placement import in_turn
 from ..network.presets import NETWORKS
 from ..network.spec import Network
 from ..trial import Trial
@@ -30,6 +31,7 @@ from ..workload.maelstrom import PREFIX
 from ..workload.spec import SKEWED, YCSB, Workload
 from . import programs
 from .build import GENERAL, NO_NEMESIS, RunOptions, duration_of
+from .regions import region_arguments
 
 
 def same_trial(one: Trial, other: Trial) -> bool:
@@ -110,7 +112,7 @@ def _arguments(trial: Trial, typed: RunOptions | None) -> Iterable[str]:
     yield from option("insert-share", workload.inserts, 0)
     yield from option("value-bytes", workload.value_bytes, usual.workload.value_bytes)
     yield from ("--preload",) if workload.preloaded else ()
-    shape = (network.latency, network.regions)
+    shape = (network.latency, in_turn(network).regions)
     base = [name for name, each in NETWORKS.items() if (each.latency, each.regions) == shape]
     if base:
         yield from ("--network", base[0])
@@ -120,6 +122,7 @@ def _arguments(trial: Trial, typed: RunOptions | None) -> Iterable[str]:
         yield from ("--network", files.get("network", f"regions({', '.join(network.regions.names)})"))
     elif network.latency != Constant(0):
         yield from ("--latency", files.get("latency", format_latency(network.latency)))
+    yield from region_arguments(trial)
     yield from option("leader-region", trial.leader_region, usual.leader_region)
     if network.client_latency is not None:
         yield from ("--client-latency", files.get("client-latency", format_latency(network.client_latency)))

@@ -140,6 +140,19 @@ _OPTIONS = (
     ),
     option(
         NETWORK,
+        "--server-regions",
+        metavar="A+A+B",
+        help="Region of --network for each server, as in VA+VA+EU or VA:2+EU. With --nodes, the list is repeated or "
+        "cut.  [default: all regions in turn]",
+    ),
+    option(
+        NETWORK,
+        "--client-regions",
+        metavar="A+B",
+        help="Regions of --network that the clients take in turn.  [default: all]",
+    ),
+    option(
+        NETWORK,
         "--leader-region",
         metavar="REGION",
         help="Region of --network to which the leader of raft, paxos, vr or zab is moved before the load. After a "

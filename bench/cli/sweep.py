@@ -54,8 +54,9 @@ Examples:
   bench sweep election_timeout nodes=3 --seeds 200 --no-live
   bench sweep election_timeout --baseline runs/before
 """
-DETAILS = """--variant gives a label to a protocol with its own parameters, nodes or leader_region. These replace
-what --param and the options give to all trials. The label is a value of the axis protocol, in tables, plots and frames.
+DETAILS = """--variant gives a label to a protocol with its own parameters, nodes, leader_region or server_regions.
+These replace what --param and the options give to all trials. The label is a value of the axis protocol, in tables,
+plots and frames.
 
 A placeholder in --fault, such as {delay}, is an axis too. It may stand for the fault's kind, target, size, time or
 length, and a column of times is stored in seconds, as delay_s. The axis fault= takes whole faults, or none, and --fault

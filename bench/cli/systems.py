@@ -18,6 +18,7 @@ from ..trial import Result, Trial, check_nodes
 from ..trial.mutation import load_family
 from ..trial.params import build_configs, parse_params
 from .build import GENERAL, NO_NEMESIS, RunOptions
+from .regions import server_count
 
 DURATION = "5"
 """Seconds, where nothing is said."""
@@ -28,6 +29,7 @@ TAKEN = (
     "workload", "mix", "keys", "distribution", "skew", "zipf", "latency", "client_latency", "trace_order", "network",
     "loss", "bandwidth", "fault", "nemesis", "nemesis_interval", "nemesis_length", "param", "check_budget", "link",
     "write_share", "conflict_share", "preload", "generators", "machine_per_server", "key_draw", "insert_share",
+    "server_regions", "client_regions",
 )  # fmt: skip
 """The options of ``bench run`` that mean something to a real server; output is as of any run."""
 
@@ -51,14 +53,21 @@ def random_faults(nemesis: str | None, names: Iterable[str]) -> str | None:
     return ",".join(common_faults([description_of(name) for name in names]))
 
 
+def default_nodes(name: str) -> int:
+    """The number of servers that a protocol or a real system has without ``--nodes``."""
+    if not is_system(name):
+        return Trial(protocol=name).nodes
+    from ..systems.registry import description_of
+
+    return description_of(name).nodes
+
+
 def for_system(given: dict[str, Any]) -> dict[str, Any]:
     """The options of a run, as they are where a server runs: live, and for 5 s or as long as its failover takes.
 
     Raises:
         UsageError: one of them does not apply to it.
     """
-    from ..systems.registry import description_of
-
     usual = RunOptions(protocol="")
     for option, value in given.items():
         if option not in TAKEN and value != getattr(usual, option):
@@ -73,7 +82,8 @@ def for_system(given: dict[str, Any]) -> dict[str, Any]:
         name = given["protocol"]
         model = f", or run its model {AKIN[name]!r}" if name in AKIN else ""
         raise UsageError(f"{name} is a real server, which cannot be simulated: leave --runtime out{model}")
-    nodes = description_of(given["protocol"]).nodes if given["nodes"] is None else given["nodes"]
+    nodes = server_count(given["nodes"], given.get("server_regions"))
+    nodes = default_nodes(given["protocol"]) if nodes is None else nodes
     return {
         **given,
         "runtime": "ray",
@@ -89,7 +99,7 @@ def for_program(options: RunOptions) -> RunOptions:
         return options
     from ..systems.registry import description_of
 
-    system, nodes = description_of(options.protocol), options.nodes
+    system, nodes = description_of(options.protocol), server_count(options.nodes, options.server_regions)
     if nodes is None:
         try:
             build_configs(load_family(options.protocol, None), {}, Trial(protocol="").nodes)

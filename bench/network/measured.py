@@ -25,7 +25,8 @@ columns it left out.
 The two delays of a round trip are independent, so up to about 1% of round trips may exceed a table's maximum.
 
 Servers are placed in the regions in turn, and then the clients. ``FILE:London+Frankfurt`` uses only these regions, in
-this order; the other pairs may then be missing, and a row of a matrix needs no column.
+this order; the other pairs may then be missing, and a row of a matrix needs no column. A word that only one label
+has, such as ``us-east-1``, stands for that label.
 
 A table of pairs is a log if it repeats a pair and has a column ``time``, or has a pair three times. Each message on a
 link then takes half of one of that pair's round trips at random, and the pair's unanswered pings are its loss. If a
@@ -53,7 +54,6 @@ from __future__ import annotations
 
 import os
 import re
-import unicodedata
 from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
@@ -68,6 +68,7 @@ from .links import Measured, Pair, Summary, factor_of, is_log, links_in, read_li
 from .losses import zero_is_loss
 from .mtr import last_hops
 from .pings import disagreement, read_pings
+from .placement import folded, region_named
 from .presets import NETWORKS, SIGMA, network
 from .quantities import unit_of, words
 from .spec import Network, Regions
@@ -318,11 +319,7 @@ def _name_alike(table: Table) -> None:
     known: dict[str, str] = {}
     for _, cells in (table.header, *table.rows):
         for place, cell in enumerate(cells):
-            cells[place] = known.setdefault(_folded(cell), cell)
-
-
-def _folded(name: str) -> str:
-    return unicodedata.normalize("NFKC", name).casefold()
+            cells[place] = known.setdefault(folded(cell), cell)
 
 
 def _between(path: Path, found: Measured, one: str, other: str) -> int:
@@ -338,12 +335,9 @@ def _between(path: Path, found: Measured, one: str, other: str) -> int:
 
 def _chosen(path: Path, names: Sequence[str], chosen: Sequence[str]) -> tuple[str, ...]:
     """These regions as the file spells them."""
-    spelled = {_folded(name): name for name in names}
     found: list[str] = []
     for region in map(str.strip, chosen):
-        if _folded(region) not in spelled:
-            raise unknown_name(f"region of {path}", region, names)
-        if (name := spelled[_folded(region)]) in found:
+        if (name := region_named(region, names, f"region of {path}")) in found:
             raise UsageError(f"the region {region} is given twice")
         found.append(name)
     return tuple(found)

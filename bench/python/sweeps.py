@@ -10,7 +10,7 @@ from .. import limits
 from ..errors import UsageError, unknown_name
 from ..units import format_duration
 from .trials import make_trial
-from .values import as_typed, axis_values, param_text
+from .values import REGIONS, as_typed, axis_values, param_text
 
 if TYPE_CHECKING:
     from protocols.family import Family
@@ -89,6 +89,8 @@ def run_sweep(
     if not isinstance(sweep, Sweep):
         for name in axes.keys() & {"latency", "client_latency"}:  # numbers are seconds, as in make_trial
             axes[name] = tuple(each if isinstance(each, str) else format_duration(each * 1e9) for each in axes[name])
+        for name in axes.keys() & REGIONS:
+            axes[name] = tuple(as_typed(name, each) for each in axes[name])
         names = sweep if isinstance(sweep, Sequence) and not isinstance(sweep, str) else [sweep]
         typed = {name: ",".join(param_text(each) for each in values) for name, values in axes.items()}
         sweep, how = protocol_sweep(names, typed, written, how, variants)

@@ -14,6 +14,7 @@ if TYPE_CHECKING:
 _TIMES = ("duration", "warmup", "liveness", "nemesis_interval", "nemesis_length", "clock_offset")
 _NUMBERS = ("value_bytes", "bandwidth", "write_share", "conflict_share", "insert_share")
 """Numbers that may also be given as they are typed, such as ``"1KiB"``."""
+REGIONS = ("server_regions", "client_regions")
 _REPEATED = ("fault", "faults", "param", "env", "files")
 
 
@@ -22,6 +23,10 @@ def as_typed(name: str, value: Any) -> Any:
     limits.check_depth(value, name)
     if name in ("param", "env") and isinstance(value, Mapping):
         return tuple(f"{key}={param_text(each)}" for key, each in value.items())
+    if name in REGIONS and isinstance(value, Mapping):
+        return "+".join(f"{region}:{count}" for region, count in value.items())
+    if name in REGIONS and isinstance(value, list | tuple):
+        return "+".join(map(str, value))
     if name in _REPEATED:
         return tuple(map(str, (value,) if isinstance(value, str | Path) else value))
     if isinstance(value, Path):

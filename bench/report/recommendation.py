@@ -37,6 +37,7 @@ from .phrases import (
 )
 from .phrases import outcome_noun as outcome_noun
 from .phrases import outcome_text as outcome_text
+from .reservations import reservations
 from .trend_text import effects_text, trends_text
 
 _WORSE = {"shorter": "longer", "lower": "higher", "higher": "lower"}
@@ -44,6 +45,10 @@ _WORSE = {"shorter": "longer", "lower": "higher", "higher": "lower"}
 
 def recommendation(summary: Summary) -> str:
     """The answer of a sweep, in one line per paragraph."""
+    return " ".join([_answer(summary), *reservations(summary.leading, summary.command)])
+
+
+def _answer(summary: Summary) -> str:
     groups, decisions = summary.leading, summary.decisions
     if not groups:
         return "No trial was complete."

@@ -12,13 +12,14 @@ import xxhash
 from ..errors import UsageError
 from ..faults.notation import exact_duration, format_fault, format_latency
 from ..network.latency import Empirical
+from ..network.placement import in_turn, placed, region_lists
 from ..trial import Trial
 from ..trial.mutation import load_family
 from ..trial.params import build_configs
 from ..units import parse_duration, seconds
 from .grid import UNUSED, frozen
 
-SETTINGS = ("protocol", "mutant", "nodes", "leader_region")
+SETTINGS = ("protocol", "mutant", "nodes", "leader_region", "server_regions")
 """What the user can choose, beside the protocol's parameters."""
 TIMES = ("duration", "warmup", "liveness", "default_liveness", "clock_offset")
 ONLY_IN = {
@@ -40,12 +41,23 @@ def variables(trial: Trial, parameters: Iterable[str] = ()) -> dict[str, Any]:
             if the protocol does not have it.
     """
     fields = msgspec.structs.asdict(trial)
-    fields |= msgspec.structs.asdict(fields.pop("workload")) | msgspec.structs.asdict(fields.pop("network"))
+    fields |= msgspec.structs.asdict(fields.pop("workload")) | msgspec.structs.asdict(in_turn(fields.pop("network")))
+    fields |= _regions(trial)
     idle = {"seed", "runtime", "params", *ONLY_IN["ray" if trial.runtime == "sim" else "sim"]}
     defaults = _defaults(trial) if set(parameters) - set(trial.params) else {}
     params = {name: _plain(trial.params.get(name, defaults.get(name, UNUSED))) for name in parameters}
     options = {RENAMED.get(name, name): _value(name, value) for name, value in fields.items() if name not in idle}
     return {LOAD * (name in params) + name: value for name, value in options.items()} | params
+
+
+def _regions(trial: Trial) -> dict[str, str]:
+    """Where its nodes are. A default has the same name for any number of nodes, so that it is no second difference."""
+    sizes, plain = (trial.nodes, trial.workload.clients), in_turn(trial.network)
+    own, released, fixed = (region_lists(each, *sizes) for each in (trial.network, plain, placed(plain, *sizes)))
+    return {
+        "server_regions": "in turn" if own[0] == released[0] else own[0],
+        "client_regions": {released[1]: "after the servers", fixed[1]: "in turn"}.get(own[1], own[1]),
+    }
 
 
 def in_seconds(value: Any) -> Any:

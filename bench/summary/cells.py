@@ -105,7 +105,7 @@ def leading(groups: Sequence[Group]) -> list[Group]:
 def conditions_of(groups: Sequence[Group]) -> tuple[str, ...]:
     """The axes that the user meets (load, network, faults), as opposed to the settings, which the user can choose.
 
-    An axis is a setting if it changes the protocol, its parameters or the number of nodes.
+    An axis is a setting if it changes the protocol, its parameters, or the number or the regions of the servers.
     """
     if not groups:
         return ()
@@ -114,7 +114,7 @@ def conditions_of(groups: Sequence[Group]) -> tuple[str, ...]:
 
 def _is_condition(axis: str, groups: Sequence[Group]) -> bool:
     specs = [group.trials[0].spec for group in groups]
-    if any(axis in spec.params for spec in specs):
+    if any(axis in spec.params for spec in specs) or axis == "server_regions":
         return False
     if axis.removeprefix("trial.") in ORIGINS:
         return True

@@ -47,6 +47,7 @@ class Summary:
         goal: what the user asked for with ``--want``.
         unjudged: the goal's objectives for which no cell has a usable value. They are left out of the ranking.
         asked: the metrics of ``--show``.
+        command: the command line of a sweep without a script; otherwise empty.
     """
 
     groups: tuple[Group, ...]
@@ -55,6 +56,7 @@ class Summary:
     goal: Goal
     unjudged: tuple[Measure, ...] = ()
     asked: tuple[Measure, ...] = ()
+    command: str = ""
 
     @cached_property
     def leading(self) -> list[Group]:
@@ -141,7 +143,8 @@ def summarize(result: SweepResult) -> Summary:
     ranking = [each for each in wanted if each not in unjudged] or default
     shown = columns_named(description.shown, trials)
     asked = tuple(each for each in measures if each.name in shown)
-    return Summary(tuple(groups), measures, tuple(ranking), goal, tuple(unjudged), asked)
+    command = description.command and (description.resume or description.command)
+    return Summary(tuple(groups), measures, tuple(ranking), goal, tuple(unjudged), asked, command)
 
 
 def measures_of(groups: Sequence[Group], more: Sequence[str] = ()) -> tuple[Measure, ...]:

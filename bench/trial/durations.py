@@ -22,7 +22,7 @@ from protocols.family import Family
 from ..network.telling import usual_round_trip
 from . import LIVENESS, Trial
 from .mutation import brought
-from .params import build_configs, largest
+from .params import CLIENT, build_configs, largest
 
 Meaning = Literal["operation", "answer", "retries", "session", "work", "expiry", "interval"]
 
@@ -101,7 +101,9 @@ def durations(trial: Trial, family: Family, params: Mapping[str, Any]) -> list[D
     for config in configs:
         struct, values = type(config), _values(config)
         for name, default in _values(struct()).items():
-            if not name.endswith("_s") or name in found or name in family.background:
+            if not name.endswith("_s") or name in family.background:
+                continue
+            if name in found and CLIENT + name not in params:
                 continue
             value, meaning = values[name], meaning_of(name)
             seconds = largest(value)

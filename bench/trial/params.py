@@ -2,6 +2,7 @@
 
 The parameters are the fields of the family's two Structs; types, defaults and documentation are read from there. A
 name that both have goes to both. An alias (:attr:`protocols.family.Family.aliases`) is stored under its field's name.
+``client.NAME`` sets a timer that both have for the clients alone.
 """
 
 from __future__ import annotations
@@ -25,6 +26,7 @@ from .. import limits
 from ..errors import Refused, UsageError, unknown_name
 from ..units import check_seconds, parse_duration, parse_size, seconds
 
+CLIENT = "client."
 _TRUE = ("true", "on", "yes")
 _FALSE = ("false", "off", "no")
 
@@ -70,10 +72,18 @@ def _fields_of(*structs: type[msgspec.Struct]) -> dict[str, _Field]:
     return found
 
 
+def client_names(family: Family) -> list[str]:
+    """``client.NAME`` for each timer that both servers and clients have."""
+    shared = (name for name in family.client_config.__struct_fields__ if name in family.server_config.__struct_fields__)
+    return [CLIENT + name for name in shared if _in_seconds(name)]
+
+
 def _field(family: Family, name: str) -> _Field:
     fields = _fields(family)
     if name in fields:
         return fields[name]
+    if name in client_names(family):
+        return _fields_of(family.client_config)[name.removeprefix(CLIENT)]._replace(name=name)
     for field in fields.values():  # papers have letters for some, which their descriptions begin with
         if _attribute_docs(field.structs[0]).get(field.name, "").startswith(f"{name.upper()}, "):
             raise UsageError(f"unknown parameter of {family.name} {name!r}: {name.upper()} is called {field.name} here")
@@ -320,9 +330,10 @@ def build_configs(family: Family, params: Mapping[str, Any], nodes: int) -> tupl
         field = _field(family, name)
         _check_type(field, value)
     configs = []
-    for struct in (family.server_config, family.client_config):
+    of_clients = {name.removeprefix(CLIENT): value for name, value in params.items() if name.startswith(CLIENT)}
+    for struct, given in ((family.server_config, params), (family.client_config, params | of_clients)):
         names = struct.__struct_fields__
-        chosen = {name: value for name, value in params.items() if name in names}
+        chosen = {name: value for name, value in given.items() if name in names}
         try:
             config: Any = msgspec.convert(chosen, struct)
             config.validate(nodes)

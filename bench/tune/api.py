@@ -17,6 +17,7 @@ from ..errors import EXIT_HARNESS, EXIT_THRESHOLD, EXIT_UNKNOWN, EXIT_VALID, EXI
 from ..execution.runner import stop_on_sigterm
 from ..literal import escaped_output
 from ..provenance import provenance
+from ..report.reservations import reservations
 from ..results import mirror
 from ..results.grid import axis_title, listed, show
 from ..results.lock import alone
@@ -179,6 +180,8 @@ class Tuning:
             lead += advice.gain(contest, finalists, best, comparisons)
             lead += advice.beside_its_rival(contest, finalists, best)
             lead += [*longer.told(best.point), *advice.caveats(contest, finalists, best)]
+        if reserved := reservations([row.group for row in rows], study.command and self.header.resume):
+            lead += " ".join(reserved).splitlines()
         rest += feasibility.told(study, rows, finalists, best)
         # Resampling needs the same seeds for all finalists, and a race has already tested the lead.
         again_and_again = None if self.header.raced else stability.stability(contest, best)

@@ -46,6 +46,8 @@ OPTIONS: dict[str, dict[str, Any]] = {
         }.items()
     },
     "arrival": {"rate": 7, "arrival": "constant"},
+    "server_regions": {"network": "ec2-2013", "server_regions": "EU"},
+    "client_regions": {"network": "ec2-2013", "client_regions": "EU"},
     "key_draw": {"distribution": "zipfian", "key_draw": "ycsb"},
     "insert_share": {"distribution": "latest", "key_draw": "ycsb", "insert_share": 0.5},
     "skew": {"distribution": "zipfian", "skew": 1.1},

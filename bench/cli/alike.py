@@ -1,0 +1,38 @@
+"""Makes the cells of a sweep or a study without a script differ only in what was swept.
+
+Whatever is decided here is written into the trial, so a stored trial runs again by itself. What cannot be made alike
+is said in the answer, by :mod:`bench.report.reservations`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+import msgspec
+
+from ..network.placement import placed
+from ..trial import Trial
+from ..trial.client_timers import with_equal_timers
+from ..trial.mutation import load_family
+from . import programs
+from .build import RunOptions, build_trial
+
+
+def cell_trial(options: RunOptions, names: Sequence[str], *, sizes_differ: bool) -> Trial:
+    """The trial of one cell.
+
+    Args:
+        options: those of the cell.
+        names: the protocols and real systems of all cells.
+        sizes_differ: whether other cells may have other servers.
+
+    Raises:
+        UsageError: the options are invalid.
+    """
+    trial = programs.alike(build_trial(options), names)
+    if len(names) > 1:
+        trial = with_equal_timers(trial, load_family(trial.protocol), [load_family(name) for name in names])
+    if sizes_differ and options.client_regions is None:
+        network = placed(trial.network, trial.nodes, trial.workload.clients)
+        trial = msgspec.structs.replace(trial, network=network)
+    return trial

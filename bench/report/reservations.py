@@ -1,0 +1,141 @@
+"""What could change an answer, and so belongs in the answer itself and not in a note under the table.
+
+Sweeps and studies share these sentences. To add one, write a function of :class:`Compared` and list it in ``RULES``.
+"""
+
+from __future__ import annotations
+
+import math
+from collections import Counter
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from dataclasses import dataclass
+
+from ..metrics.guarded import RESOURCE_LOST
+from ..network.placement import regions_of
+from ..summary import Group
+from ..trial import Result, Trial
+from ..trial.leader_region import can_place_leader
+from ..trial.programs import server_names
+from ..units import plural
+from .setup import family_of
+from .wording import quoted
+
+
+@dataclass(frozen=True)
+class Compared:
+    """What an answer rests on.
+
+    Attributes:
+        groups: the cells of a sweep, or the finalists of a study. Each has a trial that counts.
+        command: the command line that ran them, without ``--out``. It is empty if a script made the trials, to which
+            the options of ``bench run`` do not apply.
+    """
+
+    groups: Sequence[Group]
+    command: str = ""
+
+    @property
+    def specs(self) -> list[Trial]:
+        """One trial of each cell."""
+        return [group.trials[0].spec for group in self.groups]
+
+
+def reservations(groups: Sequence[Group], command: str = "") -> list[str]:
+    """The sentences that qualify an answer about these cells. For the arguments, see :class:`Compared`."""
+    compared = Compared([group for group in groups if any(each.protocol for each in group.counted)], command)
+    return [sentence for rule in RULES for sentence in rule(compared)] if compared.groups else []
+
+
+# --- leaders --------------------------------------------------------------------------------------------------------
+
+
+@dataclass(frozen=True)
+class _Led:
+    """In ``count`` of a cell's ``total`` trials with a leader, that leader was in a certain region."""
+
+    group: Group
+    count: int
+    total: int
+
+    @property
+    def share(self) -> float:
+        return self.count / self.total
+
+    @property
+    def chosen(self) -> bool:
+        return isinstance(self.group.trials[0].spec.leader_region, str)
+
+    def exceeds(self, other: _Led) -> bool:
+        """By half of the trials, which moves a median even if it was chance, or by three standard errors."""
+        pooled = (self.count + other.count) / (self.total + other.total)
+        error = math.sqrt(pooled * (1 - pooled) * (1 / self.total + 1 / other.total))
+        gap = self.share - other.share
+        return gap >= 0.5 or gap > 3 * error
+
+
+def _leader_region(trial: Result) -> str | None:
+    """Where the leader was when the load began, or else the first one after that."""
+    leaders = [each for each in trial.leaders if each.at_s <= 0][-1:] or trial.leaders[:1]
+    where = dict(zip(server_names(trial.spec), regions_of(trial.spec.network, trial.spec.nodes), strict=False))
+    return where.get(leaders[0].node) if leaders else None
+
+
+def _leaders(compared: Compared) -> Iterator[str]:
+    """The region whose share of the leaders differs most between two cells that both have a server there."""
+    if not compared.command:  # a script may place them on purpose
+        return
+    by_region: dict[str, list[_Led]] = {}
+    for group, spec in zip(compared.groups, compared.specs, strict=True):
+        regions = regions_of(spec.network, spec.nodes)
+        if len(set(regions)) > 1 and (counts := Counter(filter(None, map(_leader_region, group.counted)))):
+            for region in dict.fromkeys(regions):
+                by_region.setdefault(region, []).append(_Led(group, counts[region], counts.total()))
+    unlike = []
+    for region, cells in by_region.items():
+        cells.sort(key=lambda each: each.share)
+        if elected := [each for each in cells if not each.chosen]:
+            pairs = (elected[-1], cells[0]), (cells[-1], elected[0])
+            unlike += [(region, most, least) for most, least in pairs if most.exceeds(least)]
+    if not unlike:
+        return
+    region, most, least = max(unlike, key=lambda each: each[1].share - each[2].share)
+    yield (
+        f"This also compares the leaders' regions: the leader began in {region} in {most.count} of "
+        f"{plural(most.total, 'trial')} of {quoted(most.group.name)}, but in {least.count} of {least.total} of "
+        f"{quoted(least.group.name)}."
+    )
+    families = [family_of(each.group.trials[0].spec) for each in (most, least)]
+    if not (most.chosen or least.chosen) and all(each and can_place_leader(each) for each in families):
+        yield "To place them alike, add leader_region=REGION."
+
+
+# --- locks ----------------------------------------------------------------------------------------------------------
+
+
+def _guarded_resource(compared: Compared) -> Iterator[str]:
+    """Of the cell that lost the most requests in this way."""
+
+    def lost(group: Group) -> int:
+        return sum(each.failures.get(RESOURCE_LOST, 0) for each in group.counted)
+
+    if lost(worst := max(compared.groups, key=lost)):
+        unserved = sum(sum(each.failures.values()) for each in worst.counted)
+        yield (
+            f"With {quoted(worst.name)}, {lost(worst):,} of {plural(unserved, 'unserved request')} were lost with the "
+            "resource that their lock guards, which these trials keep on one of the lock servers."
+        )
+
+
+# --- links ----------------------------------------------------------------------------------------------------------
+
+
+def _bandwidth(compared: Compared) -> Iterator[str]:
+    """More peers, or a protocol that sends to more of them, get more bandwidth in total."""
+    if len({(spec.protocol, spec.nodes) for spec in compared.specs if spec.network.bandwidth}) > 1:
+        yield (
+            "The bandwidth is limited per link, and not per network card, so these trials do not show what it costs "
+            "a server to send to more peers."
+        )
+
+
+RULES: tuple[Callable[[Compared], Iterable[str]], ...] = (_leaders, _guarded_resource, _bandwidth)

@@ -1,0 +1,167 @@
+"""Cells differ only in what was swept, or the answer says in what else."""
+
+from __future__ import annotations
+
+import shlex
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+import bench
+from bench.cli.axes import Subject
+from bench.cli.command import command_of
+from bench.cli.protocol_study import study_of
+from bench.cli.variants import variants_of
+from bench.errors import UsageError
+from bench.metrics.guarded import RESOURCE_LOST
+from bench.network.placement import region_named, regions_of
+from bench.report.conclusions import answer
+from bench.results.variables import variables
+from bench.run import prepare
+from bench.trial.client_timers import with_equal_timers
+from bench.trial.mutation import load_family
+from bench.trial.regions import client_regions
+
+QUICK: dict[str, Any] = {"runtime": "sim", "jobs": 1, "seeds": 3, "rate": 50, "duration": 1, "invariants": False}
+
+
+def clients_of(*protocols: str, runtime: str = "sim", **options: Any) -> list[Any]:
+    subject = Subject(protocols, options, runtime)
+    return [prepare(subject.trial(protocol=each))[2] for each in protocols]
+
+
+@pytest.fixture
+def island(tmp_path: Path) -> Path:
+    path = tmp_path / "rtt.csv"
+    path.write_text("from,to,rtt_ms,p99_ms\nisland,west,150,151\nisland,east,200,201\nwest,east,20,21\n")
+    return path
+
+
+@pytest.mark.parametrize("runtime", ["sim", "ray"])
+def test_clients_get_the_largest_default_timers(runtime: str) -> None:
+    clients = clients_of("raft", "causal", "leaderless", runtime=runtime)
+    assert {(each.retry_s, each.operation_timeout_s) for each in clients} == {(0.3, 5.0)}
+    assert clients_of("partitioned", "leaderless")[0].ask_again_s == 0.3
+
+
+def test_timers_stay_for_one_protocol_and_where_they_are_given() -> None:
+    assert Subject(("chain",), {}, "sim").trial() == bench.make_trial("chain")
+    assert [each.retry_s for each in clients_of("raft", "chain", param=("retry_s=50ms",))] == [0.05, 0.05]
+
+
+def test_a_timeout_that_is_too_short_for_the_distance_is_still_derived() -> None:
+    raft, causal = clients_of("raft", "causal", latency="500ms")
+    assert causal.operation_timeout_s == raft.operation_timeout_s > 5
+
+
+def test_a_servers_timer_of_the_same_name_stays() -> None:
+    families = [load_family("kafka"), load_family("null")]
+    trial = with_equal_timers(bench.make_trial("kafka"), families[0], families)
+    _, server, client = prepare(trial)
+    assert (server.retry_s, client.retry_s) == (0.2, 0.5)
+    assert "--param client.retry_s=0.5" in command_of(trial)
+    assert bench.make_trial("kafka", param={"client.retry_s": "500ms"}) == trial
+
+
+def test_clients_stay_in_their_regions_when_the_servers_change() -> None:
+    options = {"network": "ec2-2013", "clients": 2}
+    swept = Subject(("raft",), options, "sim")
+    labelled = variants_of(["large: raft nodes=7"], ["raft"])
+    varied = Subject(("raft", "large"), options, "sim", variants=labelled)
+    study = study_of(["raft"], ["raft"], ["nodes=3..7"], options, "sim")
+    trials = [each for nodes in (3, 5, 7) for each in (swept.trial(nodes=nodes), study.build({"nodes": nodes}, 1))]
+    trials += [varied.trial(protocol=each) for each in varied.protocols]
+    assert set(map(client_regions, trials)) == {("VA", "OR")}
+    # Joined sweeps would otherwise take them for different networks.
+    assert len({(each["network"], each["client_regions"]) for each in map(variables, trials)}) == 1
+    assert client_regions(swept.trial()) == client_regions(bench.make_trial("raft", **options)) == ("EU", "JP")
+    assert swept.trial(nodes=5) == bench.make_trial("raft", nodes=5, **options)
+
+
+@pytest.mark.parametrize(
+    ("options", "servers", "clients"),
+    [
+        ({"server_regions": "VA+VA+EU"}, "VA VA EU", "VA OR CA"),
+        ({"server_regions": {"va": 3, "EU": 2}, "client_regions": "JP"}, "VA VA VA EU EU", "JP JP JP"),
+        ({"server_regions": ["VA", "EU"], "nodes": 3}, "VA EU VA", "VA OR CA"),
+        ({"server_regions": "EU"}, "EU EU EU", "VA OR CA"),
+        ({"client_regions": "EU, VA"}, "VA OR CA", "EU VA EU"),
+    ],
+)
+def test_nodes_are_placed_by_region_and_the_command_repeats_it(options: Any, servers: str, clients: str) -> None:
+    trial = bench.make_trial("raft", network="ec2-2013", clients=3, **options)
+    assert regions_of(trial.network, trial.nodes) == servers.split()
+    assert list(client_regions(trial)) == clients.split()
+    words = shlex.split(command_of(trial))[3:]
+    again = {flag[2:].replace("-", "_"): value for flag, value in zip(words[::2], words[1::2], strict=True)}
+    assert (
+        bench.make_trial("raft", **{key: int(each) if each.isdigit() else each for key, each in again.items()}) == trial
+    )
+
+
+@pytest.mark.parametrize(
+    ("network", "text", "message"),
+    [
+        (None, "VA", "needs a network with regions"),
+        ("ec2-2013", "VA+EUU", "'EU'"),
+        ("ec2-2013", "VA++EU", "malformed"),
+        ("ec2-2013", "VA:0", "malformed"),
+        ("ec2-2013", "VA:999999999", "--server-regions"),
+    ],
+)
+def test_a_wrong_placement_is_refused(network: str | None, text: str, message: str) -> None:
+    with pytest.raises(UsageError, match=message):
+        bench.make_trial("raft", network=network, server_regions=text)
+
+
+def test_a_word_of_one_label_names_its_region() -> None:
+    names = ["US East (Virginia) us-east-1", "US East (Boston) us-east-1-bos", "Elsewhere us-east-10"]
+    assert region_named("us-east-1", names) == region_named("virginia", names) == names[0]
+    with pytest.raises(UsageError, match=r"ambiguous.*Virginia.*Boston"):
+        region_named("US East", names)
+
+
+def test_the_servers_regions_are_a_setting_whose_latency_follows_from_the_table(island: Path, tmp_path: Path) -> None:
+    grid = {"server_regions": [["west", "west", "island"], "west+east+island"]}
+    places = {"network": island, "client_regions": "east", "leader_region": "west"}
+    swept = bench.run_sweep("raft", grid, out=tmp_path / "out", write_share=1, **places, **QUICK)
+    assert sorted(swept.frame().groupby("server_regions").p50_s.median()) == pytest.approx([0.02, 0.04], abs=0.002)
+    assert answer(swept).startswith("Choose server regions west+west+island")
+
+
+def test_the_answer_says_that_leaders_were_in_different_regions(island: Path, tmp_path: Path) -> None:
+    said = answer(bench.run_sweep(["raft", "vr"], out=tmp_path / "a", network=island, **QUICK))
+    assert "the leader began in island in 3 of 3 trials of vr" in said
+    assert "add leader_region=" in said
+    grid = {"leader_region": ["west", "east"]}
+    assert "began in" not in answer(bench.run_sweep(["raft", "vr"], grid, out=tmp_path / "b", network=island, **QUICK))
+
+
+def test_a_study_says_so_too(island: Path, tmp_path: Path) -> None:
+    result = bench.run_study(["raft", "vr"], out=tmp_path / "out", network=island, confirm=3, **QUICK).result
+    assert "the leader began in island" in " ".join(result.answer[: result.lead])
+
+
+def test_a_choice_of_nodes_says_that_bandwidth_is_per_link(tmp_path: Path) -> None:
+    for name, values, said in (("nodes", [3, 5], True), ("max_entries", [8, 16], False)):
+        swept = bench.run_sweep("raft", {name: values}, out=tmp_path / name, bandwidth="1MB", **QUICK)
+        assert ("not per network card" in answer(swept)) == said
+
+
+@pytest.mark.parametrize("protocol", ["etcdlock", "zkrecipes", "chubby"])
+def test_requests_that_were_lost_with_the_guarded_resource_say_so(protocol: str) -> None:
+    def failures(*servers: str) -> set[str]:
+        faults = [f"crash {each} at 500ms" for each in servers]
+        return set(bench.run_trial(protocol, nodes=5, keys=1, rate=10, duration=2, fault=faults).result.failures)
+
+    assert failures("n3") == {RESOURCE_LOST}  # the only resource is there
+    without_quorum = failures("n1", "n2", "n4")
+    assert without_quorum
+    assert RESOURCE_LOST not in without_quorum
+
+
+def test_the_answer_counts_them(tmp_path: Path) -> None:
+    swept = bench.run_sweep("etcdlock", {"nodes": [3, 5]}, out=tmp_path, keys=1, fault="crash n3 at 0s", **QUICK)
+    lost = sum(row.result.failures.get(RESOURCE_LOST, 0) for row in swept.rows)
+    assert f"With nodes 5, {lost} of {lost} unserved requests were lost with the resource" in answer(swept)
