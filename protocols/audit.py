@@ -11,7 +11,7 @@ from __future__ import annotations
 import math
 from collections import defaultdict
 from collections.abc import Callable, Collection, Mapping, Sequence
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, Protocol
 
 import msgspec
 
@@ -29,6 +29,16 @@ Servers = Mapping[str, Any]
 """The node of every server that is up, by name."""
 
 
+class Synced(Protocol):
+    """The part of a node's disk that any crash would leave. ``ctx.read`` also sees writes that are not synced yet."""
+
+    def read(self, key: str, default: Any = None) -> Any:
+        """The synced value of a key."""
+
+    def last(self, log: str) -> int:
+        """The index of the last synced entry of a log, even if it was compacted since."""
+
+
 class Turn(msgspec.Struct, frozen=True, gc=False):
     """What a node was given in one turn, and what it said, whether or not that still waits for the disk.
 
@@ -41,6 +51,8 @@ class Turn(msgspec.Struct, frozen=True, gc=False):
         written: the number of the latest turn that wrote. While it stays the same, so does all that the node can read.
         leaving: (recipient, message) of all that does not wait for the disk, from this turn and the earlier ones of its
             batch. Messages that were sent with ``early=True`` are here.
+        early: (recipient, message) of those that this turn sent with ``early=True``.
+        synced: what is on the disk when these leave.
     """
 
     source: str | None
@@ -52,6 +64,13 @@ class Turn(msgspec.Struct, frozen=True, gc=False):
     replies: Mapping[int, Outcome]
     written: int
     leaving: Sequence[tuple[str, Any]] = ()
+    early: Sequence[tuple[str, Any]] = ()
+    synced: Synced | None = None
+
+    @property
+    def said(self) -> Sequence[tuple[str, Any]]:
+        """(recipient, message) of all that this turn sent, early or not."""
+        return (*self.early, *self.sends) if self.early else self.sends
 
 
 NO_STEP: Callable[[Context, Any, Any], str | None] = lambda ctx, node, servers: None  # noqa: E731

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from typing import Any
 
-from .audit import REPLY, REQUEST, Audit, Servers, Turn, each_incarnation
+from .audit import REPLY, REQUEST, Audit, Servers, Synced, Turn, each_incarnation
 from .node import SECOND, Context
 
 Check = Callable[[Context, Turn], str | None]
@@ -28,6 +28,21 @@ def ignores_stale(state: Callable[[Any], tuple[Any, ...]], is_stale: Callable[[A
         return None
 
     return Audit("stale_messages_ignored", step, received=received)
+
+
+def vouches_for_synced(is_synced: Mapping[type, Callable[[Any, Any, Synced], bool]]) -> Audit:
+    """The audit that whatever a message sent with ``early=True`` vouches for is on the disk when it leaves.
+
+    ``is_synced`` has a function of (node, message, disk) for each type of message that vouches for something.
+    """
+
+    def step(ctx: Context, node: Any, turn: Turn) -> str | None:
+        for to, sent in turn.early:
+            if type(sent) in is_synced and turn.synced and not is_synced[type(sent)](node, sent, turn.synced):
+                return f"{ctx.id} sends {sent!r:.120} to {to} before what it vouches for is on its disk"
+        return None
+
+    return Audit("vouches_for_synced", step, turns=True)
 
 
 def keeps_timeout(timer: str | None = "retry") -> Audit:

@@ -40,6 +40,7 @@ class Root:
         writes: writes of the turn under way.
         sends, outs: (destination, message) and (kind, what, value). They may leave, except those of the turn under way,
             which begin at ``mark_send`` and ``mark_out``.
+        early: the early sends that audits have not seen yet; None without audits.
         image: the disk with all writes, synced or not; ``disk_full``: writes are dropped with their turn.
         attempts: for each operation under way, the number of attempts whose outcome is unknown.
         host: any object that the world wants to find quickly.
@@ -61,6 +62,7 @@ class Root:
         "attempts",
         "bootstrap",
         "disk_full",
+        "early",
         "host",
         "id",
         "image",
@@ -100,6 +102,7 @@ class Root:
         self.writes: list[Write] = []
         self.sends: list[tuple[str, Any]] = []
         self.outs: list[tuple[int, Any, Any]] = []
+        self.early: list[tuple[str, Any]] | None = None
         self.mark_send = 0
         self.mark_out = 0
         self.disk_full = False
@@ -153,6 +156,8 @@ class Root:
             # before the mark, so that it is not held back with this turn
             self.sends.insert(self.mark_send, (to, message))
             self.mark_send += 1
+            if self.early is not None:
+                self.early.append((to, message))
         else:
             self.sends.append((to, message))
 

@@ -52,6 +52,7 @@ class Auditor:
                     problem = f"the state of {ctx.id} is inconsistent: the audit met {type(error).__name__}: {error}"
                 if problem:
                     self._report(audit, ctx.id, problem)
+        ctx.early = []
         if ctx.held:  # or a later turn would be shown the effects of this one
             machine.shown = ctx.held[-1]
 
@@ -93,9 +94,9 @@ def _turn(machine: Machine, ctx: Engine, kind: int, cause: Any, a: Any, b: Any) 
     else:
         sends, outs = ctx.sends[ctx.mark_send :], ctx.outs[ctx.mark_out :]
     replies = {operation: outcome for what, operation, outcome in outs if what == root.REPLY} if outs else {}
-    written, leaving = ctx.unsynced_turn, ctx.sends
+    effects = sends, replies, ctx.unsynced_turn, ctx.sends, ctx.early or (), machine.disk
     if kind == MESSAGE:
-        return Turn(a, b, None, "", None, sends, replies, written, leaving)
+        return Turn(a, b, None, "", None, *effects)
     if kind == TIMER:
-        return Turn(None, None, None, cause, None if type(a) is str else a[2], sends, replies, written, leaving)
-    return Turn(None, None, (a, b) if kind == REQUEST else None, "", None, sends, replies, written, leaving)
+        return Turn(None, None, None, cause, None if type(a) is str else a[2], *effects)
+    return Turn(None, None, (a, b) if kind == REQUEST else None, "", None, *effects)

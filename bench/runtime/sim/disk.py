@@ -9,6 +9,7 @@ of the unsynced records, and ``torn`` counts what was cut off although bytes of 
 from __future__ import annotations
 
 from random import Random
+from typing import Any
 
 from ..image import PUT, Image, Write
 
@@ -34,10 +35,19 @@ class SimDisk:
 
     @property
     def synced(self) -> Image:
-        """What is safe. Only a boot reads it, so writes are applied in bulk, and the last ones of a run never are."""
+        """What is safe. It is seldom read, so writes are applied in bulk, and the last ones of a run never are."""
         if self._backlog:
             self._catch_up()
         return self._image
+
+    def read(self, key: str, default: Any = None) -> Any:
+        """See :class:`protocols.audit.Synced`."""
+        return self.synced.keys.get(key, default)
+
+    def last(self, log: str) -> int:
+        """See :class:`protocols.audit.Synced`."""
+        image = self.synced.logs.get(log)
+        return 0 if image is None else image.first - 1 + len(image)
 
     def _catch_up(self) -> None:
         self._image.apply(self._backlog)

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from ...audit import Audit, Turn, each_incarnation, persisted
-from ...common_audits import Check, ignores_stale
+from ...audit import Audit, Synced, Turn, each_incarnation, persisted
+from ...common_audits import Check, ignores_stale, vouches_for_synced
 from ...node import Context
 from ..audits import (
     behind,
@@ -87,10 +87,16 @@ def _is_stale(message: Any, standing: tuple[Ballot, Ballot]) -> bool:
     return type(message) in (Prepare, Accept) and message.ballot < promised
 
 
+def _is_synced(node: Proposer, sent: Accepted, disk: Synced) -> bool:
+    votes = (disk.read(f"vote:{slot}") for slot in range(max(sent.first, node.chosen + 1), sent.first + sent.count))
+    return all(vote is not None and vote.ballot >= sent.ballot for vote in votes)
+
+
 def audits() -> list[Audit]:
     """A fresh set, for one run."""
     return [
         persisted(_stored),
+        vouches_for_synced({Accepted: _is_synced}),
         persisted(lambda ctx, node: {f"vote:{slot}": vote for slot, vote in node.votes.items()}),
         stays_silent(lambda node: node.role == SILENT, lambda node: (node.promised, node.last)),
         each_incarnation("quorum_reached", _promised),

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Container, Mapping
 from typing import Any
 
-from ...audit import Audit, Turn, each_incarnation, persisted
-from ...common_audits import Check, ignores_stale
+from ...audit import Audit, Synced, Turn, each_incarnation, persisted
+from ...common_audits import Check, ignores_stale, vouches_for_synced
 from ...node import Context
 from ..audits import (
     behind,
@@ -236,10 +236,17 @@ def _reconfigures(node: Core) -> Check:
     return check
 
 
+def _is_synced(node: Core, sent: Appended, disk: Synced) -> bool:
+    return not sent.success or (
+        disk.read("vote", HardState(0, "")).term >= sent.term and disk.last("log") >= sent.match
+    )
+
+
 def audits() -> list[Audit]:
     """A fresh set, for one run."""
     return [
         persisted(_stored),
+        vouches_for_synced({Appended: _is_synced}),
         log_is_persisted("log", lambda node: node.log),
         keeps_its_word({Appended: lambda answer: (answer.term, answer.match * answer.success)}, _position),
         stays_silent(lambda node: node.role == AMNESIAC, lambda node: (node.voted_for, node.log.last)),

@@ -154,6 +154,13 @@ CORE: tuple[Mutant, ...] = (
         extremes=(),
     ),
     Mutant(
+        name="heartbeat-acknowledges-unsynced",
+        why="A follower answers a heartbeat while it syncs, and vouches for entries that a crash may lose (figure 2).",
+        file="replication",
+        edits=(("True, prev, log.durable, 0,", "True, prev, match, 0,"),),
+        caught_by=("vouches_for_synced",),
+    ),
+    Mutant(
         name="leader-counts-unsynced",
         why="A leader that sends before its own write is durable counts itself all the same (section 10.2.1).",
         file="replication",

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from ...audit import Audit, Servers, Turn, each_incarnation, is_majority, persisted
-from ...common_audits import Check, ignores_stale
+from ...audit import Audit, Servers, Synced, Turn, each_incarnation, is_majority, persisted
+from ...common_audits import Check, ignores_stale, vouches_for_synced
 from ...node import Context
 from ..audits import (
     behind,
@@ -138,10 +138,15 @@ def _position(node: Core) -> tuple[int, int] | None:
     return None if node.status == RECOVERING else (node.view, node.log.last)
 
 
+def _is_synced(node: Core, sent: PrepareOk, disk: Synced) -> bool:
+    return not node.config.durable or disk.last("log") >= sent.op
+
+
 def audits() -> list[Audit]:
     """A fresh set, for one run."""
     return [
         persisted(_stored),
+        vouches_for_synced({PrepareOk: _is_synced}),
         log_is_persisted("log", lambda node: node.log if node.config.durable else None),
         keeps_its_word({PrepareOk: lambda answer: (answer.view, answer.op)}, _position),
         on_change("quorum_reached", lambda node: (node.leads, node.view, node.commit), _supported),

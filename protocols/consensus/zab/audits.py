@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from ...audit import Audit, Servers, Turn, each_incarnation, is_majority, persisted
-from ...common_audits import Check, ignores_stale
+from ...audit import Audit, Servers, Synced, Turn, each_incarnation, is_majority, persisted
+from ...common_audits import Check, ignores_stale, vouches_for_synced
 from ...node import Context
 from ..audits import (
     behind,
@@ -97,10 +97,15 @@ def _position(node: Core) -> tuple[int, int] | None:
     return None if node.status == AMNESIAC else (node.current, node.history.last)
 
 
+def _is_synced(node: Core, sent: Ack | Pong, disk: Synced) -> bool:
+    return disk.read("epochs", Epochs(0, 0)).current >= sent.epoch and disk.last("history") >= sent.length
+
+
 def audits() -> list[Audit]:
     """A fresh set, for one run."""
     return [
         persisted(_stored),
+        vouches_for_synced({Ack: _is_synced, Pong: _is_synced}),
         log_is_persisted("history", lambda node: node.history),
         keeps_its_word({Ack: lambda ack: (ack.epoch, ack.length)}, _position),
         stays_silent(lambda node: node.status == AMNESIAC, lambda node: (node.promised, node.history.last)),

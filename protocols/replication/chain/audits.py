@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from ...audit import Audit, Servers, Turn, each_incarnation, persisted
-from ...common_audits import Check
+from ...audit import Audit, Servers, Synced, Turn, each_incarnation, persisted
+from ...common_audits import Check, vouches_for_synced
 from ...node import Context
 from ...sessions import NONE
 from ...tables import bounded, keyed
@@ -141,10 +141,15 @@ def _length(node: Server) -> Check:
     return check
 
 
+def _is_synced(node: Server, sent: Ack, disk: Synced) -> bool:
+    return disk.last("log") >= sent.received
+
+
 def audits() -> list[Audit]:
     """A fresh set for one run."""
     return [
         persisted(_on_disk),
+        vouches_for_synced({Ack: _is_synced}),
         Audit("log_is_persisted", _log_on_disk),
         bounded(_sizes),
         each_incarnation("roles_are_kept", _roles),
