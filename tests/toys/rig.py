@@ -106,6 +106,10 @@ class Rig:
         self.engine.fire(timer)
         return self._finish()
 
+    def fire_if_due(self, timer: TimerId) -> Sent:
+        """The timer runs out, if it is set and its time has come."""
+        return self.fire(timer) if self.timers.get(timer, self.now + 1) <= self.now else []
+
     def advance(self, delay: int) -> Sent:
         """Let time pass; timers run out when they are due, in order."""
         end, out = self.now + delay, []

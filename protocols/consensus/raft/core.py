@@ -7,6 +7,7 @@ from collections.abc import Callable
 import msgspec
 
 from ...family import Glance
+from ...gaps import Gaps
 from ...node import Context, Durable, Node
 from ...statemachine import Command, Result
 from .config import RaftConfig
@@ -94,8 +95,8 @@ class Progress(msgspec.Struct, gc=False):
     match: int = 0
     probing: bool = True
     waiting: bool = False  # for the answer to a probe with entries, or to a piece of a snapshot
-    sent_round: int = 0  # the round in which that was sent
-    doubted: int = 0  # our round when a heartbeat first found entries missing, unless there was progress since
+    probed: int = 0  # the last entry of that probe
+    sent_round: int = 0  # the round in which that piece was sent
     active: bool = False  # answered since the last quorum check
     sending: Snapshot | None = None  # it lacks what is gone from the log
     offset: int = 0  # bytes of it that are known to have arrived
@@ -113,8 +114,8 @@ class Core(Node):
 
     # CPython reads attributes and finds methods more slowly on an object that has more than 29 in its dictionary.
     __slots__ = (
-        "ahead", "applied", "commit", "heard_at", "leader", "log", "progress", "role", "snapshot", "taken", "term",
-        "votes",
+        "ahead", "applied", "commit", "gaps", "heard_at", "leader", "log", "progress", "role", "snapshot", "taken",
+        "term", "votes",
     )  # fmt: skip
 
     config: RaftConfig
@@ -151,6 +152,7 @@ class Core(Node):
         self.rounds: dict[str, int] = {}  # server -> latest round that it has answered; ours among them
         self.term_committed = False
         self.ahead: dict[int, AppendEntries] = {}  # messages that came before their predecessors, by ``prev_index``
+        self.gaps = Gaps(self.config.heartbeat)
         self.incoming: InstallSnapshot | None = None  # the last piece that arrived
         self.pieces: list[bytes] = []
         self.gathered = 0  # their bytes, while there are any

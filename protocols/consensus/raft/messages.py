@@ -90,6 +90,7 @@ class AppendEntries(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=F
     """The leader (the sender) of ``term`` replicates ``entries`` after (prev_index, prev_term); empty: a heartbeat.
 
     ``round`` numbers the leader's broadcasts, so that the answer also confirms its leadership (section 6.4).
+    ``answers``, unless 0, is the number of the :class:`protocols.gaps.Resend` that asked for this message.
     """
 
     term: int
@@ -98,6 +99,7 @@ class AppendEntries(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=F
     entries: tuple[Entry, ...]
     commit: int
     round: int
+    answers: int = 0
 
 
 class Appended(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
@@ -106,7 +108,7 @@ class Appended(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False)
     If ``success``, the follower's log matches the leader's up to ``match``. Else the logs differ at ``prev_index``:
     ``match`` is the first index the follower holds of ``conflict_term`` (or, if its log is shorter and the term 0,
     one past its end). A message of an earlier term is refused with ``match`` 0, and its ``round`` confirms nothing.
-    ``heartbeat`` marks the refusal of a message without entries that lies beyond the end of the follower's log.
+    ``asks`` marks a refusal by a follower that knows what it lacks, and will ask for it unless it is merely late.
     """
 
     term: int
@@ -115,7 +117,7 @@ class Appended(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False)
     match: int
     conflict_term: int
     round: int
-    heartbeat: bool = False
+    asks: bool = False
 
 
 class InstallSnapshot(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):

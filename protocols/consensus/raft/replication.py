@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Any, ClassVar
 
+from ...gaps import Resend
 from ...node import Context, on, on_batch_end, on_durable, on_timer
 from ...requests import Read
 from ...statemachine import NOOP, Command
@@ -15,7 +16,7 @@ from .quorum import agreed, decides
 class Replication(Core):
     """How a leader's log reaches the others, and when it is committed."""
 
-    messages: ClassVar[Any] = AppendEntries | Appended | ClientRequest | OpenSession
+    messages: ClassVar[Any] = AppendEntries | Appended | Resend | ClientRequest | OpenSession
 
     # --- leading -----------------------------------------------------------------------------------------------------
 
@@ -111,7 +112,7 @@ class Replication(Core):
         """Keep followers from standing, and ask what they have.
 
         As in etcd, silence is no reason to send entries again: they may be queued on a slow link, where each copy would
-        delay the answer further. A heartbeat travels behind them, so its answer shows whether they were lost.
+        delay the answer further. A heartbeat travels behind them, so it shows the follower whether they were lost.
         """
         ctx.set_timer("heartbeat", self.config.heartbeat)
         self._next_round(ctx)
@@ -148,22 +149,43 @@ class Replication(Core):
         if not progress.probing:
             progress.next += len(entries)
         elif entries:
-            progress.waiting, progress.sent_round = True, self.round
+            progress.waiting, progress.probed = True, prev + len(entries)
+
+    @on(Resend)
+    def resend(self, ctx: Context, source: str, message: Resend) -> None:
+        """Fill a gap in a follower's log, and leave the pipeline behind it alone. ``early``: see :meth:`_replicate`."""
+        log, progress = self.log, self.progress.get(source)
+        if progress is None or message.term != self.term or progress.sending is not None:
+            return
+        prev = max(message.after, progress.match)
+        if prev < log.base:
+            progress.next = prev + 1
+            self._send_snapshot(ctx, source, progress)
+            return
+        entries = log.after(prev, min(max(0, message.after + message.count - prev), self.config.max_entries))
+        repair = AppendEntries(self.term, prev, log.term(prev), entries, self.commit, self.round, message.number)
+        ctx.send(source, repair, early=True)
 
     # --- receiving ---------------------------------------------------------------------------------------------------
 
     @on(AppendEntries)
     def append_entries(self, ctx: Context, source: str, message: AppendEntries) -> None:
         """Take these entries together with those that had overtaken them (section 10.2.2)."""
-        if self.ahead and message.term >= self.term and message.prev_index <= self.log.last:
-            message = self._with_held(message)
-        self._accept(ctx, source, message)
+        continued = self.ahead and message.term >= self.term and message.prev_index <= self.log.last
+        match = self._accept(ctx, source, self._with_held(message) if continued else message)
+        if match is not None:
+            self.gaps.arrived(ctx, source, self.term, message.prev_index, len(message.entries), message.answers, match)
+
+    @on_timer("gaps")
+    def ask_for_gaps(self, ctx: Context, key: Any) -> None:
+        """Entries that were overtaken have not come."""
+        if self.gaps.term == self.term:
+            self.gaps.ask(ctx)
 
     def _with_held(self, message: AppendEntries) -> AppendEntries:
         """The message, extended by the held ones that continue it.
 
-        A leader only appends during its term, so it might have sent this longer message itself. It takes one answer. An
-        answer for each part would have the leader, which has backed up after our refusal, send the next part again.
+        A leader only appends during its term, so it might have sent this longer message itself. It takes one answer.
         """
         entries, commit, round = message.entries, message.commit, message.round
         while self.ahead and (prev := min(self.ahead)) <= (end := message.prev_index + len(entries)):
@@ -173,28 +195,31 @@ class Replication(Core):
                 commit, round = max(commit, held.commit), max(round, held.round)
         return AppendEntries(message.term, message.prev_index, message.prev_term, entries, commit, round)
 
-    def _accept(self, ctx: Context, source: str, message: AppendEntries) -> None:
-        """Accept only from the leader of the current term, and only where the logs agree just before (figure 2)."""
+    def _accept(self, ctx: Context, source: str, message: AppendEntries) -> int | None:
+        """Accept only from the leader of the current term, and only where the logs agree just before (figure 2).
+
+        Returns an index up to which they are known to agree, or None if the leader has to search for one.
+        """
         if self.role == AMNESIAC:
-            return
+            return None
         if message.term < self.term:
             ctx.send(source, Appended(self.term, False, message.prev_index, 0, 0, message.round))
-            return
+            return None
         self._heard(ctx, source, message.term)
         log, prev, entries = self.log, message.prev_index, message.entries
         if prev > log.last:
-            # What is missing may be late or lost. Holding serves the one case and refusing the other, so we do both.
             if entries and prev <= log.last + self.config.max_in_flight:
                 self.ahead[prev] = message
-            ctx.send(source, Appended(self.term, False, prev, log.last + 1, 0, message.round, not entries))
-            return
+            asks = self.gaps.term == self.term  # we have accepted a message of this leader
+            ctx.send(source, Appended(self.term, False, prev, log.last + 1, 0, message.round, asks))
+            return max(self.gaps.have, self.commit) if asks else None
         if prev >= log.base and log.term(prev) != message.prev_term:
             term = log.term(prev)
             first = prev
             while first > log.base + 1 and log.term(first - 1) == term:
                 first -= 1
             ctx.send(source, Appended(self.term, False, prev, first, term, message.round))
-            return
+            return None
         match = prev + len(entries)
         if entries:
             # What is gone from our log was committed, so the leader's entries there are the same: skip them.
@@ -206,8 +231,9 @@ class Replication(Core):
             # Reads wait for this answer, so it vouches only for what is on disk and leaves before the rest is. An entry
             # of this term is on disk, and so the term is, too.
             ctx.send(source, Appended(self.term, True, prev, log.durable, 0, message.round), early=True)
-            return
-        ctx.send(source, Appended(self.term, True, prev, match, 0, message.round))
+        else:
+            ctx.send(source, Appended(self.term, True, prev, match, 0, message.round))
+        return match
 
     def _store(self, ctx: Context, prev: int, entries: tuple[Entry, ...]) -> None:
         """Skip what we have, cut off what conflicts, append the rest.
@@ -241,12 +267,12 @@ class Replication(Core):
             return
         # A refusal without a hint answers a message of one of our earlier terms, whose rounds were counted separately.
         progress = self._alive(ctx, source, message.round if message.success or message.match else 0)
-        if progress is None:
+        if progress is None or message.asks:
             return
+        overtook = False
         if message.success:
             if message.match > progress.match:
                 progress.match = self.matches[source] = message.match
-                progress.doubted = 0
                 if progress.match > self.commit:
                     self._advance(ctx)
                 if self.target:
@@ -255,31 +281,20 @@ class Replication(Core):
                     self._hand_over(ctx)
             if progress.next <= progress.match:
                 progress.next = progress.match + 1
-            elif progress.waiting and (message.round <= progress.sent_round or not self._lost(progress, message)):
-                return  # it does not answer the probe, which may well be under way still
+            elif progress.waiting:
+                if progress.sending is not None or message.match < progress.next - 1:
+                    return
+                # The logs agree, but the probe is late or lost. A message behind it lets the follower find out which.
+                progress.next, overtook = progress.probed + 1, True
             progress.probing = progress.waiting = False
             progress.sending = None
         elif message.prev_index == progress.next - 1 if progress.probing else message.prev_index > progress.match:
             # Else an old answer: overtaken by a success, or one of many to what was under way when the first came. Were
             # each of those answered with a message, a network that reorders would keep their number up for ever.
-            if message.heartbeat and not progress.probing and not self._lost(progress, message):
-                return
             progress.next = max(progress.match + 1, min(self._retry_from(message), progress.next))
-            progress.probing, progress.waiting, progress.doubted = True, False, 0
-        if progress.next <= self.log.last and self.role == LEADER:
-            self._replicate(ctx, source, progress, confirm=False)
-
-    def _lost(self, progress: Progress, message: Appended) -> bool:
-        """A heartbeat has arrived without the entries that were sent before it; whether to take them for lost.
-
-        Unlike etcd's, our links may reorder, and a heartbeat easily overtakes a long message that it was queued behind.
-        So it takes a second heartbeat, sent after the answer to the first, and no progress in between.
-        """
-        if progress.doubted and message.round > progress.doubted:
-            progress.doubted = 0
-            return True
-        progress.doubted = progress.doubted or self.round
-        return False
+            progress.probing, progress.waiting = True, False
+        if (overtook or progress.next <= self.log.last) and self.role == LEADER:
+            self._replicate(ctx, source, progress, confirm=overtook)
 
     def _alive(self, ctx: Context, source: str, round: int) -> Progress | None:
         """It answered us in our term: note that, and what it confirms. None if it is no member any more."""

@@ -116,6 +116,7 @@ class Cluster:
                     self.answers.append((to, message))
                 elif source in among and to in among:
                     self.rigs[to].receive(source, message)
+                    self.rigs[to].fire_if_due("gaps")
         raise AssertionError("they never stop talking")
 
     def repair(self, leader: str, *among: str) -> None:

@@ -10,6 +10,7 @@ from protocols.consensus.raft.audits import _matches
 from protocols.consensus.raft.config import RaftConfig
 from protocols.consensus.raft.messages import Appended, AppendEntries, Deposed, Done, Refused, Vote
 from protocols.consensus.raft.quorum import default_heartbeat, majority, quorum_index, up_to_date
+from protocols.gaps import Resend
 from protocols.requests import Read
 from protocols.statemachine import NOOP
 
@@ -73,7 +74,7 @@ def test_the_window_and_the_message_are_bounded() -> None:
     assert [len(message.entries) for to, message in of(AppendEntries, rig.sent) if to == "n2"] == [2], "and goes on"
 
 
-def test_entries_are_sent_again_when_the_answers_to_heartbeats_show_that_they_are_lost() -> None:
+def test_entries_are_sent_again_only_when_the_follower_asks_for_them() -> None:
     """5.3: the leader retries indefinitely. Silence alone may be a slow link."""
     rig = leader()
     ack(rig, "n2")
@@ -81,29 +82,29 @@ def test_entries_are_sent_again_when_the_answers_to_heartbeats_show_that_they_ar
     for _ in range(3):
         (asked,) = [message for to, message in rig.fire("heartbeat") if to == "n2"]
         assert (asked.prev_index, asked.entries) == (2, ())
-    for round in (asked.round - 1, asked.round):  # both may have overtaken the entry
-        assert rig.receive("n2", Appended(rig.node.term, False, 2, 2, 0, round, True)) == []
-    rig.fire("heartbeat")
-    refusal = Appended(rig.node.term, False, 2, 2, 0, rig.node.round, True)
-    [(_, again)] = rig.receive("n2", refusal)
-    assert (again.prev_index, len(again.entries)) == (1, 1)
-    assert rig.receive("n2", refusal) == []  # a duplicate
+    rig.receive("c1", write(2))
+    assert rig.receive("n2", Appended(rig.node.term, False, 2, 2, 0, asked.round, asks=True)) == []
+    assert rig.receive("n2", Resend(rig.node.term - 1, 7, 1, 1)) == []
+    [(_, again)] = rig.receive("n2", Resend(rig.node.term, 7, 1, 1))
+    assert (again.prev_index, len(again.entries), again.answers) == (1, 1, 7)
+    assert rig.node.progress["n2"].next == 4, "the entry behind the gap is not sent again"
 
 
-def test_a_probe_is_sent_again_only_for_answers_to_later_heartbeats() -> None:
-    rig = leader()
-    ack(rig, "n2")
-    rig.receive("c1", write(1))
-    rig.fire("heartbeat")
-    rig.receive("n2", Appended(rig.node.term, False, 2, 2, 0, rig.node.round))
-    old = rig.node.round
-    assert ack(rig, "n2", match=1, round=old) == []
-    rig.fire("heartbeat")
-    assert ack(rig, "n2", match=1, round=old) == []
-    assert ack(rig, "n2", match=1) == []  # it may have overtaken the probe
-    rig.fire("heartbeat")
-    [(_, again)] = ack(rig, "n2", match=1)
-    assert (again.prev_index, len(again.entries)) == (1, 1)
+def test_a_probe_that_a_heartbeat_has_overtaken_is_not_repeated_but_shown_to_the_follower() -> None:
+    rig = leader(1)
+    assert ack(rig, "n2", match=0) == []
+    [(_, behind)] = ack(rig, "n2", match=1)
+    assert (behind.prev_index, behind.entries) == (2, ())
+    assert ack(rig, "n2", match=1) == []
+
+
+def test_a_follower_asks_for_a_gap_only_once_its_log_is_known_to_agree() -> None:
+    rig = follower(1)
+    [(_, refusal)] = rig.receive("n3", AppendEntries(2, 3, 2, (), 0, 1))
+    assert not refusal.asks and rig.advance(0) == []
+    rig.receive("n3", AppendEntries(2, 1, 1, (), 0, 1))
+    [(_, refusal)] = rig.receive("n3", AppendEntries(2, 3, 2, (), 0, 1))
+    assert refusal.asks and rig.advance(0) == [("n3", Resend(2, 1, 1, 2))]
 
 
 def test_where_a_follower_departs_is_searched_from_the_end_of_the_log() -> None:
