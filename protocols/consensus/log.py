@@ -93,10 +93,11 @@ class Log(Generic[E]):
         """Whether the entry there is of that term, so that all before it is the same, too. What is gone was final."""
         return index <= self.last and (index < self.base or self.term(index) == term)
 
-    def page(self, index: int, most: int) -> tuple[E, ...]:
-        """The first entries above ``index``, which is at least ``base``: one, or as many as take so many bytes."""
+    def page(self, index: int, most: int, count: int = ENTRIES) -> tuple[E, ...]:
+        """Of the first ``count`` entries above ``index``, which is at least ``base``: one, or ``most`` bytes."""
         start = index - self.base
-        return _within(self.entries[start : start + ENTRIES], most, lambda entries: entries[: len(entries) // 2])
+        wanted = self.entries[start : start + min(count, ENTRIES)]
+        return _within(wanted, most, lambda entries: entries[: len(entries) // 2])
 
     def newest(self, index: int, most: int) -> tuple[int, tuple[E, ...]]:
         """The last entries above ``index``: as many as take so many bytes; and the place that they follow."""

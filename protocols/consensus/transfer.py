@@ -12,6 +12,7 @@ from typing import Any, Generic, TypeVar
 
 import msgspec
 
+from ..gaps import Resend
 from ..node import Context
 from .log import Log, Snapshot
 
@@ -82,6 +83,11 @@ def piece_for(ctx: Context, log: Log[E], asked: GetState, config: Any) -> Piece 
     start = asked.offset if asked.snapshot == snapshot.index else 0
     data = snapshot.state[start : start + asked.most(config)]
     return Piece(asked.term, snapshot.index, snapshot.term, start, data, len(snapshot.state))
+
+
+def repair_for(log: Log[E], asked: Resend, config: Any) -> tuple[E, ...]:
+    """The entries for a gap, as far as the log has them and a first page holds them. The rest takes a transfer."""
+    return log.page(asked.after, min(FIRST_PAGE, config.page_bytes), asked.count) if asked.after >= log.base else ()
 
 
 class Arrival(Generic[E]):

@@ -9,6 +9,7 @@ import msgspec
 
 from ...eviction import MAX_SESSIONS, EvictingKeyValue
 from ...family import Glance
+from ...gaps import Gaps
 from ...node import Context, Durable, Node, on_timer
 from ..clients import Done
 from ..log import Log, Snapshot
@@ -97,6 +98,7 @@ class Core(Node):
         self.heard_at = 0
         self.patience = 0
         self.early: dict[int, tuple[Entry, ...]] = {}  # Prepares that overtook others, by what they follow
+        self.gaps = Gaps(self.config.heartbeat)
         self.wishes: dict[str, int] = {}  # by replica: the view it wants, since we last heard the primary
         self.known: dict[str, StartViewChange] = {}  # by replica: what it last said of its log
         self.offers: dict[str, DoViewChange] = {}  # to the primary of the view that we wait for, if that is us

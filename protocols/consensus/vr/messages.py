@@ -37,12 +37,16 @@ class Promise(msgspec.Struct, frozen=True, array_like=True):
 
 
 class Prepare(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
-    """The primary (the sender) of ``view`` puts ``entries`` after op-number ``after``. Final: up to ``commit``."""
+    """The primary (the sender) of ``view`` puts ``entries`` after op-number ``after``. Final: up to ``commit``.
+
+    ``answers``, unless 0, is the number of the :class:`protocols.gaps.Resend` that asked for this message.
+    """
 
     view: int
     after: int
     entries: tuple[Entry, ...]
     commit: int
+    answers: int = 0
 
 
 class PrepareOk(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):

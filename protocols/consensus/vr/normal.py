@@ -4,9 +4,11 @@ from __future__ import annotations
 
 from typing import Any, ClassVar
 
+from ...gaps import Resend
 from ...node import Context, on, on_batch_end, on_durable, on_timer
 from ..clients import Done, Redirect, Submit
 from ..raft.quorum import quorum_index
+from ..transfer import repair_for
 from .core import NORMAL, RECOVERING, VIEW_CHANGE, Core
 from .messages import Commit, Entry, Prepare, PrepareOk
 
@@ -14,7 +16,7 @@ from .messages import Commit, Entry, Prepare, PrepareOk
 class NormalOperation(Core):
     """How requests become final while the primary is alive."""
 
-    messages: ClassVar[Any] = Submit | Prepare | PrepareOk | Commit
+    messages: ClassVar[Any] = Submit | Prepare | PrepareOk | Commit | Resend
 
     # --- the primary -------------------------------------------------------------------------------------------------
 
@@ -75,6 +77,13 @@ class NormalOperation(Core):
         ctx.set_timer("heartbeat", self.config.heartbeat)
         ctx.broadcast(Commit(self.view, self.commit, self.log.last), early=True)
 
+    @on(Resend)
+    def resend(self, ctx: Context, source: str, message: Resend) -> None:
+        """Fill a gap in a backup's log. ``early``: see :meth:`flush`."""
+        if self.leads and message.term == self.view:
+            entries = repair_for(self.log, message, self.config)
+            ctx.send(source, Prepare(self.view, message.after, entries, self.commit, message.number), early=True)
+
     @on_durable
     def synced(self, ctx: Context, turn: int) -> None:
         """We count like the others, whose messages waited for their disks."""
@@ -125,6 +134,10 @@ class NormalOperation(Core):
             return
         self._heard(ctx)
         self._extend(ctx, message.after, message.entries)
+        if self.gaps.arrived(
+            ctx, source, self.view, message.after, len(message.entries), message.answers, self.log.last
+        ):
+            self._fetch(ctx, source, self.view)
         self._learn_commit(ctx, message.commit)
         ctx.send(source, PrepareOk(self.view, self.log.last))
 
@@ -139,6 +152,12 @@ class NormalOperation(Core):
             fresh = self.early.pop(place)[log.last - place :]
             if fresh:
                 log.append(ctx, fresh)
+
+    @on_timer("gaps")
+    def ask_for_gaps(self, ctx: Context, key: Any) -> None:
+        """Ask for the requests that a later message has shown to be missing (4.1, step 4), unless a transfer runs."""
+        if self.arrival is None and self.gaps.term == self.view:
+            self.gaps.ask(ctx)
 
     @on(Commit)
     def commit_(self, ctx: Context, source: str, message: Commit) -> None:
@@ -158,7 +177,8 @@ class NormalOperation(Core):
             return
         self._heard(ctx)
         self._learn_commit(ctx, message.commit)
-        if message.op > self.log.last:
+        self.gaps.arrived(ctx, source, self.view, message.op, 0, 0, self.log.last)
+        if self.arrival is not None and message.op > self.log.last:
             self._fetch(ctx, source, self.view)
         ctx.send(source, PrepareOk(self.view, self.log.last))
 

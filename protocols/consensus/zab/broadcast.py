@@ -4,9 +4,11 @@ from __future__ import annotations
 
 from typing import Any, ClassVar
 
+from ...gaps import Resend
 from ...node import Context, on, on_batch_end, on_durable, on_timer
 from ..clients import Done, Redirect, Submit
 from ..raft.quorum import quorum_index
+from ..transfer import repair_for
 from .core import AMNESIAC, BROADCAST, DISCOVERY, FOLLOWING, LEADING, LOOKING, SYNCHRONIZATION, Core
 from .messages import Ack, AckEpoch, CEpoch, Commit, Ping, Pong, Propose, Transaction
 
@@ -14,7 +16,7 @@ from .messages import Ack, AckEpoch, CEpoch, Commit, Ping, Pong, Propose, Transa
 class Broadcast(Core):
     """How transactions are delivered while a quorum follows the leader."""
 
-    messages: ClassVar[Any] = Submit | Propose | Ack | Commit | Ping | Pong
+    messages: ClassVar[Any] = Submit | Propose | Ack | Commit | Ping | Pong | Resend
 
     # --- the leader --------------------------------------------------------------------------------------------------
 
@@ -27,7 +29,7 @@ class Broadcast(Core):
         self.active = set(self.acked)
         self.counter = 0
         self.announced = 0
-        self.proposed = self.pinged = self.pinged_before = self.history.last
+        self.proposed = self.history.last
         ctx.mark("committed", epoch=self.current)
         self._heartbeat(ctx)
 
@@ -114,18 +116,21 @@ class Broadcast(Core):
 
     def _heartbeat(self, ctx: Context) -> None:
         ctx.set_timer("ping", self.config.ping)
-        self.pinged_before, self.pinged = self.pinged, self.proposed
-        ctx.broadcast(Ping(self.current, self.delivered), early=True)
+        ctx.broadcast(Ping(self.current, self.delivered, self.proposed), early=True)
 
     @on(Pong)
     def pong(self, ctx: Context, source: str, message: Pong) -> None:
-        """The paper's channels lose nothing and keep order. Where something was lost, send it again."""
+        """It stands in for an ACK that was lost."""
         if self._begun(message.epoch):
             self.active.add(source)
             self._acknowledged(ctx, source, message.length)
-            if self.delivered <= message.length < self.pinged_before:  # what is delivered it asks for itself
-                transactions = self.history.page(message.length, self.config.page_bytes)
-                ctx.send(source, Propose(self.current, message.length, transactions))
+
+    @on(Resend)
+    def resend(self, ctx: Context, source: str, message: Resend) -> None:
+        """The paper's channels lose nothing and keep order, but ours do not. ``early``: see :meth:`flush`."""
+        if self._begun(message.term):
+            transactions = repair_for(self.history, message, self.config)
+            ctx.send(source, Propose(self.current, message.after, transactions, message.number), early=True)
 
     # --- the followers -----------------------------------------------------------------------------------------------
 
@@ -148,6 +153,18 @@ class Broadcast(Core):
         if self._hears(ctx, source, message.epoch):
             self._extend(ctx, message.after, message.transactions)
             ctx.send(source, Ack(self.current, self.history.last))
+            self._note(ctx, message.after, len(message.transactions), message.answers)
+
+    def _note(self, ctx: Context, after: int, count: int = 0, answers: int = 0) -> None:
+        """Look for gaps before this part of the leader's history. One that no single message fills takes a transfer."""
+        if self.gaps.arrived(ctx, self.leader, self.current, after, count, answers, self.history.last):
+            self._fetch(ctx)
+
+    @on_timer("gaps")
+    def ask_for_gaps(self, ctx: Context, key: Any) -> None:
+        """Ask for the transactions that a later message has shown to be missing, unless a transfer runs."""
+        if self.arrival is None and self.gaps.term == self.promised:
+            self.gaps.ask(ctx)
 
     def _extend(self, ctx: Context, after: int, transactions: tuple[Transaction, ...]) -> None:
         """Take what comes in turn, and keep what came too early. Within an epoch histories only grow."""
@@ -174,8 +191,7 @@ class Broadcast(Core):
             return
         if self._hears(ctx, source, message.epoch):
             self._deliver(ctx, message.length)
-            if message.length > self.history.last:
-                self._fetch(ctx)
+            self._note(ctx, message.proposed)
             ctx.send(source, Pong(self.current, self.history.last))
         elif self.arrival is not None and (source, message.epoch) == (self.leader, self.promised):
             self.heard_at = ctx.monotonic()  # its history is on its way to us

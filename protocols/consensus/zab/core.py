@@ -9,6 +9,7 @@ import msgspec
 
 from ...eviction import MAX_SESSIONS, EvictingKeyValue
 from ...family import Glance
+from ...gaps import Gaps
 from ...node import Context, Durable, Node, on_timer
 from ..clients import Done
 from ..log import Log, Snapshot
@@ -85,6 +86,7 @@ class Core(Node):
         self.heard_at = 0
         self.patience = 0
         self.early: dict[int, tuple[Transaction, ...]] = {}  # proposals that overtook others, by what they follow
+        self.gaps = Gaps(self.config.ping)
         # As leader.
         self.votes: dict[str, tuple[int, int, int]] = {}  # who looks for a leader, and how late its history is
         self.epochs: dict[str, int] = {}  # who takes us for the leader, and what it has promised
@@ -94,7 +96,6 @@ class Core(Node):
         self.rests_on = 0  # our own word counts once this turn is on disk
         self.counter = 0
         self.proposed = self.announced = 0  # lengths of the history that were proposed, and committed, to all
-        self.pinged = self.pinged_before = 0  # how long it was at the last ping, and at the one before
         self.waiting: dict[int, tuple[str, int]] = {}  # place in the history -> (client, operation)
         self.under_way: set[tuple[str, int]] = set()  # (session, sequence) of the commands in ``waiting``
         if durable.lost or durable.corrupt or durable.get("amnesiac", False):

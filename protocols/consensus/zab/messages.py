@@ -97,11 +97,15 @@ class NewLeader(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False
 
 
 class Propose(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
-    """The leader of ``epoch`` appends ``transactions`` to the first ``after`` of its history."""
+    """The leader of ``epoch`` appends ``transactions`` to the first ``after`` of its history.
+
+    ``answers``, unless 0, is the number of the :class:`protocols.gaps.Resend` that asked for this message.
+    """
 
     epoch: int
     after: int
     transactions: tuple[Transaction, ...]
+    answers: int = 0
 
 
 class Ack(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
@@ -119,14 +123,15 @@ class Commit(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
 
 
 class Ping(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
-    """The leader of ``epoch`` is alive; ``length`` as in a COMMIT."""
+    """The leader of ``epoch`` is alive, and has ``proposed`` so many transactions; ``length`` as in a COMMIT."""
 
     epoch: int
     length: int
+    proposed: int = 0
 
 
 class Pong(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
-    """So is this follower; ``length`` as in an ACK. If it is short of what was sent long ago, something was lost."""
+    """So is this follower; ``length`` as in an ACK."""
 
     epoch: int
     length: int

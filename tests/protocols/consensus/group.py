@@ -53,6 +53,7 @@ class Group:
         for source, to, message in letters:
             if to in self.rigs:
                 self.rigs[to].receive(source, message)
+                self.rigs[to].fire_if_due("gaps")
         self.collect()
 
     def settle(self, *among: str) -> list[tuple[str, str, Any]]:
