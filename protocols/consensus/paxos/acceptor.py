@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from typing import Any, ClassVar
 
-from ...node import Context, Durable, on
+from ...gaps import Gaps
+from ...node import Context, Durable, on, on_timer
 from .learner import Learner
 from .messages import NO_BALLOT, Accept, Accepted, Ballot, Chosen, Prepare, Promise, Rejected, Snapshot, Vote
 from .synod import may_accept, may_promise
@@ -27,6 +28,7 @@ class Acceptor(Learner):
         self.promised: Ballot = durable.get("promised", NO_BALLOT)
         self.leader = ""
         self.heard_at = UNHEARD
+        self.gaps = Gaps(self.config.heartbeat)
         self.silent = bool(durable.lost or durable.corrupt or durable.get("silent", False))
         if self.silent:
             ctx.persist("silent", True)
@@ -85,9 +87,33 @@ class Acceptor(Learner):
         for slot, value in enumerate(message.values, message.first):
             if slot > self.chosen:  # else it is the value that we know: see told()
                 self._keep(ctx, slot, Vote(message.ballot, value))
-        ctx.send(source, Accepted(message.ballot, message.first, len(message.values)))
-        if not self._learn(ctx, message.ballot, message.chosen):
+        first = message.first
+        if self._voted_through(message.ballot, message.chosen) >= first - 1:
+            first = min(first, message.chosen + 1)  # repeat our votes for all open slots, in case an answer was lost
+        ctx.send(source, Accepted(message.ballot, first, message.first + len(message.values) - first))
+        self._find_gaps(ctx, source, message)
+        if not self._learn(ctx, message.ballot, message.chosen) and self.chosen < self.gaps.have:
             self._lack(ctx, source)
+
+    def _voted_through(self, ballot: Ballot, slot: int) -> int:
+        """How far the slots after this one are known to be chosen, or have our vote in that ballot."""
+        slot = max(slot, self.chosen)
+        while (vote := self.votes.get(slot + 1)) is not None and vote.ballot == ballot:
+            slot += 1
+        return slot
+
+    def _find_gaps(self, ctx: Context, source: str, message: Accept) -> None:
+        """The learner fetches what was chosen before we heard of this ballot, and what one message cannot repair."""
+        gaps, ballot, after = self.gaps, message.ballot, message.first - 1
+        known = (gaps.leader, gaps.term) == (source, ballot.round)
+        have = self._voted_through(ballot, gaps.have if known else message.chosen)
+        if gaps.arrived(ctx, source, ballot.round, after, len(message.values), message.answers, have):
+            gaps.arrived(ctx, source, ballot.round, after, 0, 0, self._voted_through(ballot, message.chosen))
+
+    @on_timer("gaps")
+    def ask_for_gaps(self, ctx: Context, key: Any) -> None:
+        """Ask for the proposals that a later message has shown to be missing."""
+        self.gaps.ask(ctx)
 
     def told(self, ctx: Context, source: str, message: Chosen | Snapshot) -> None:
         """Whoever knows what a ballot has chosen has promised that ballot, as if it had voted in it.

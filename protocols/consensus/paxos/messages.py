@@ -65,12 +65,14 @@ class Accept(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
     """Accept these values for the slots from ``first`` on; without values: the proposer still leads.
 
     All slots up to ``chosen`` are chosen: a vote cast for one of them in this very ballot is for the value chosen.
+    ``answers``, unless 0, is the number of the :class:`protocols.gaps.Resend` that asked for this message.
     """
 
     ballot: Ballot
     first: int
     values: tuple[Value, ...]
     chosen: int
+    answers: int = 0
 
 
 class Accepted(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):

@@ -23,12 +23,7 @@ MUTANTS: tuple[Mutant, ...] = (
         name="accepted-before-durable",
         why="An acceptor says that it voted before the vote is on its disk (2.5).",
         file="acceptor",
-        edits=(
-            (
-                "ctx.send(source, Accepted(message.ballot, message.first, len(message.values)))",
-                "ctx.send(source, Accepted(message.ballot, message.first, len(message.values)), early=True)",
-            ),
-        ),
+        edits=(("len(message.values) - first))", "len(message.values) - first), early=True)"),),
         caught_by=("chosen_stays", "one_value_chosen", "linearizable"),
         seed=144,
         extremes=(),

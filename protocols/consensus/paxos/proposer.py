@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from typing import Any, ClassVar
 
+from ...gaps import Resend
 from ...node import Context, Durable, on, on_batch_end, on_timer
 from ...statemachine import Command
 from ..clients import Redirect, Submit
@@ -35,7 +36,7 @@ LONGEST = 24
 class Proposer(Acceptor):
     """Proposes in one ballot at a time, its own; ``proposals`` holds who voted in it, by slot, until that is chosen."""
 
-    messages: ClassVar[Any] = Acceptor.messages | Promise | Accepted | Rejected | Submit
+    messages: ClassVar[Any] = Acceptor.messages | Promise | Accepted | Rejected | Resend | Submit
 
     def start(self, ctx: Context, durable: Durable) -> None:
         """A proposer remembers nothing: that it must not use a ballot twice, its acceptor's promise tells it."""
@@ -54,7 +55,6 @@ class Proposer(Acceptor):
         self.named = False  # the leader has asked us to try
         self.proven = False  # something was chosen in our ballot
         self.answered: set[str] = set()  # acceptors heard from since the last look
-        self.repeat = 0  # what was proposed for slots below, and is not chosen, is sent again
         if not self.silent:
             self._wait(ctx)
 
@@ -62,14 +62,17 @@ class Proposer(Acceptor):
 
     @on(Submit)
     def submit(self, ctx: Context, source: str, message: Submit) -> None:
-        """Take the command if we may propose it; else say who may."""
+        """Take the command if we may propose it; else say who may.
+
+        A retry of a command that is under way gets no slot of its own, which would lengthen the backlog that caused it.
+        """
         if self.role == SILENT or not (self.basic or self.role == LEADER):
             ctx.send(source, Redirect(message.operation, self.leader))
             return
         command = message.command
-        self.clients[command.session, command.sequence] = (source, message.operation, command)
-        if not self.basic:
+        if not self.basic and (command.session, command.sequence) not in self.clients:
             self.queue.append(command)
+        self.clients[command.session, command.sequence] = (source, message.operation, command)
         ctx.at_batch_end()
 
     @on_batch_end
@@ -152,7 +155,6 @@ class Proposer(Acceptor):
         if not self.proven:
             ctx.mark("elected", round=self.ballot.round)
         self.role = LEADER
-        self.repeat = 0
         self.answered = set()
         self._propose(ctx, values or ((),))  # at least one value, for that it is chosen proves that we can lead
 
@@ -232,7 +234,6 @@ class Proposer(Acceptor):
         elif self.role == PREPARING:
             self._ask(ctx)
         elif self.role == LEADER:
-            self.repeat = self.chosen + len(self.proposals) + 1
             self._remind(ctx)
             self._wait(ctx)
         else:
@@ -292,14 +293,21 @@ class Proposer(Acceptor):
         self._remind(ctx)
 
     def _remind(self, ctx: Context) -> None:
-        """Say again what was not answered since the last time."""
-        for server in ctx.bootstrap:
-            if server != ctx.id:
-                late = (slot for slot, voters in self.proposals.items() if server not in voters)
-                first = next(late, self.repeat)
-                values = tuple(self.votes[slot].value for slot in range(first, self.repeat))
-                ctx.send(server, Accept(self.ballot, first, values, self.chosen), early=True)
-        self.repeat = self.chosen + len(self.proposals) + 1
+        """Say how far we have proposed. Values are not sent again on silence: they may be queued on a slow link."""
+        ctx.broadcast(Accept(self.ballot, self.chosen + len(self.proposals) + 1, (), self.chosen), early=True)
+
+    @on(Resend)
+    def resend(self, ctx: Context, source: str, message: Resend) -> None:
+        """Repeat the proposals that an acceptor lacks. ``early``: see :meth:`_propose`."""
+        if self.role != LEADER or message.term != self.ballot.round:
+            return
+        first = min(message.after, self.chosen + len(self.proposals)) + 1  # it may know more to be chosen than we do
+        values = []
+        for slot in range(first, first + min(message.count, self.config.page_slots)):
+            if (vote := self.votes.get(slot)) is None or vote.ballot != self.ballot:
+                break
+            values.append(vote.value)
+        ctx.send(source, Accept(self.ballot, first, tuple(values), self.chosen, message.number), early=True)
 
     @on_timer("quorum")
     def check_quorum(self, ctx: Context, key: Any) -> None:

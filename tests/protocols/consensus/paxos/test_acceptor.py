@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from protocols.consensus.paxos.messages import (
+    Accept,
     Accepted,
     Chosen,
     Missing,
@@ -163,3 +164,11 @@ def test_a_late_answer_does_not_wake_a_server_that_lost_its_disk() -> None:
     rig.boot()
     rig.receive("n2", Chosen(1, (vote(5, "x"),)))
     assert (rig.node.role, rig.timers) == ("silent", {})
+
+
+def test_an_answer_repeats_the_votes_for_open_slots_but_never_spans_a_gap() -> None:
+    rig = server()
+    for slot, first, count in ((1, 1, 1), (2, 1, 2), (4, 4, 1), (3, 1, 3)):
+        answers = rig.receive("n2", Accept(ballot(1), slot, (value("v"),), 0))
+        assert answers == [("n2", Accepted(ballot(1), first, count))]
+    assert rig.receive("n2", Accept(ballot(2), 5, (), 0)) == [("n2", Accepted(ballot(2), 5, 0))]

@@ -22,6 +22,7 @@ from protocols.consensus.paxos.messages import (
     Rejected,
     Snapshot,
 )
+from protocols.gaps import Resend
 from protocols.statemachine import KeyValue
 from tests.toys.rig import Rig
 
@@ -166,14 +167,23 @@ def test_a_slot_is_executed_after_those_before_it() -> None:
     assert rig.node.chosen == 2 and len(of(Done, rig.sent)) == 1
 
 
-def test_what_is_not_answered_is_sent_again_to_those_who_did_not() -> None:
+def test_a_proposal_is_sent_again_only_to_an_acceptor_that_asks_for_it() -> None:
     rig = leader(5)
     rig.receive("n2", Accepted(rig.node.ballot, 1, 1))
     rig.sent.clear()
     rig.fire("heartbeat")
     rig.sent.clear()
     again = dict(of(Accept, rig.fire("heartbeat")))
-    assert [len(again[peer].values) for peer in ("n2", "n3", "n4", "n5")] == [0, 1, 1, 1]
+    assert [len(again[peer].values) for peer in ("n2", "n3", "n4", "n5")] == [0, 0, 0, 0]
+    used = rig.node.ballot
+    assert rig.receive("n3", Resend(used.round + 1, 7, 0, 1)) == []
+    assert rig.receive("n3", Resend(used.round, 7, 0, 1)) == [("n3", Accept(used, 1, ((),), 0, 7))]
+
+
+def test_a_retry_of_a_command_under_way_takes_no_slot() -> None:
+    rig = leader()
+    assert of(Accept, rig.receive("c1", submit(1)))
+    assert rig.receive("c1", submit(1)) == []
 
 
 # --- who may try (2.4) -----------------------------------------------------------------------------------------------
@@ -246,9 +256,9 @@ def test_who_gets_no_answer_asks_again_in_the_same_ballot() -> None:
     promise(rig, "n3")
     rig.receive("n2", Accepted(used, 1, 1))
     again = of(Accept, rig.fire("election"))
-    assert [(peer, message.ballot, len(message.values)) for peer, message in again] == [
-        (peer, used, values) for peer, values in (("n2", 0), ("n3", 1), ("n4", 1), ("n5", 1))
-    ]
+    assert again == [(peer, Accept(used, 2, (), 0)) for peer in ("n2", "n3", "n4", "n5")]
+    [(_, repair)] = rig.receive("n3", Resend(used.round, 1, 0, 1))
+    assert (repair.ballot, len(repair.values)) == (used, 1)
 
 
 def test_who_learns_what_was_chosen_meanwhile_needs_new_promises() -> None:
