@@ -89,26 +89,23 @@ class Located(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
 class Forward(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
     """Updates for the successor, and how far the sender knows them to be committed.
 
-    ``ask``, unless 0, numbers a request to acknowledge at once. All updates up to ``sent`` have left before it.
+    The updates follow the sequence number ``after``. A message without any is a request to acknowledge at once.
+    ``answers``, unless 0, is the number of the :class:`protocols.gaps.Resend` that asked for this message.
     """
 
     epoch: int
     updates: tuple[Update, ...]
     committed: int
-    ask: int = 0
-    sent: int = 0
+    after: int = 0
+    answers: int = 0
 
 
 class Ack(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
-    """To the predecessor: the sender has all updates up to ``received`` on disk, and the tail up to ``committed``.
-
-    ``overtook``, unless 0, is the number of a request to acknowledge that arrived without the updates before it.
-    """
+    """To the predecessor: the sender has all updates up to ``received`` on disk, and the tail up to ``committed``."""
 
     epoch: int
     received: int
     committed: int
-    overtook: int = 0
 
 
 class VersionQuery(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):

@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any, ClassVar
 
+from ...gaps import Gaps, Resend
 from ...node import SECOND, Context, Durable, Node, on, on_timer
 from ...requests import Cas
 from ...sessions import Evicted
@@ -25,7 +26,7 @@ UNKNOWN = -1
 class Propagation(Node):
     """A server's place in the chain, and its part in writes."""
 
-    messages: ClassVar[Any] = Ack
+    messages: ClassVar[Any] = Ack | Resend
 
     config: ServerConfig
 
@@ -48,7 +49,7 @@ class Propagation(Node):
         self.retransmit = round(self.config.retransmit_s * SECOND)
         # The tail may commit up to here without the joiner. Not after a restart: it may have reported it as synced.
         self.ahead = 0
-        self.asks = self.repaired = 0  # requests to acknowledge: all, and those before the last retransmission
+        self.gaps = Gaps(self.retransmit)
 
     def _take_place(self, ctx: Context) -> None:
         """Begin an epoch. Nothing is forwarded until the successor has said where it is (figure 3 of the paper)."""
@@ -102,10 +103,26 @@ class Propagation(Node):
             history.append(ctx, self.early.pop(history.last + 1))
         self._pass_on(ctx)
         self._commit(ctx, min(message.committed, history.last))
-        if message.sent > history.last:
-            ctx.send(source, Ack(self.chain.epoch, history.last, history.committed, message.ask))
-        elif message.ask or not self.member:
+        self.gaps.arrived(
+            ctx, source, message.epoch, message.after, len(message.updates), message.answers, history.last
+        )
+        if not message.updates or not self.member:
             self.acknowledge(ctx, None)
+
+    @on_timer("gaps")
+    def ask_for_gaps(self, ctx: Context, key: Any) -> None:
+        """Ask for the updates that a later message has shown to be missing."""
+        if self.gaps.term == self.chain.epoch:
+            self.gaps.ask(ctx)
+
+    @on(Resend)
+    def resend(self, ctx: Context, source: str, message: Resend) -> None:
+        """Fill a gap in the successor's history."""
+        if message.term == self.chain.epoch and source == self.successor:
+            history, after = self.history, max(message.after, self.history.base)
+            last = min(max(after, message.after + message.count), after + self.config.max_batch)
+            updates = tuple(history.between(after, last))
+            ctx.send(source, Forward(self.chain.epoch, updates, history.committed, after, message.number))
 
     def _pass_on(self, ctx: Context) -> None:
         if self.received == UNKNOWN:
@@ -113,7 +130,7 @@ class Propagation(Node):
         history = self.history
         while self.forwarded < history.last:
             updates = tuple(history.between(self.forwarded, self.forwarded + self.config.max_batch))
-            ctx.send(self.successor, Forward(self.chain.epoch, updates, history.committed))
+            ctx.send(self.successor, Forward(self.chain.epoch, updates, history.committed, self.forwarded))
             self.forwarded = updates[-1].sequence
         self._watch(ctx)
 
@@ -123,9 +140,8 @@ class Propagation(Node):
             self.due = self.history.last
             ctx.set_timer("retransmit", self.retransmit)
 
-    def _ask(self, ctx: Context, updates: tuple[Update, ...] = ()) -> None:
-        self.asks += 1
-        ctx.send(self.successor, Forward(self.chain.epoch, updates, self.history.committed, self.asks, self.forwarded))
+    def _ask(self, ctx: Context) -> None:
+        ctx.send(self.successor, Forward(self.chain.epoch, (), self.history.committed, self.forwarded))
         self._watch(ctx)
 
     @on_timer("retransmit")
@@ -146,10 +162,6 @@ class Propagation(Node):
             return
         self.received = max(self.received, message.received, self.history.base)
         self.forwarded = max(self.forwarded, self.received)
-        # The answers to earlier requests tell of a gap that is being filled already.
-        if message.overtook > self.repaired and message.received == self.received:
-            self.repaired = self.asks
-            self._ask(ctx, tuple(self.history.between(self.received, self.received + self.config.max_batch)))
         self._pass_on(ctx)
         if self.tail:
             self._joiner_acknowledged(ctx)
