@@ -82,12 +82,16 @@ class Beat(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
 
 
 class Ship(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
-    """The entries that follow the index ``after``; none if only ``commit`` is new."""
+    """The entries that follow the index ``after``; none if only ``commit`` is new.
+
+    ``answers``, unless 0, is the number of the :class:`protocols.gaps.Resend` that asked for this message.
+    """
 
     epoch: int
     after: int
     entries: tuple[Entry, ...]
     commit: int
+    answers: int = 0
 
 
 class Copy(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):

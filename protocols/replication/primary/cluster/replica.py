@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from ....gaps import Gaps
 from ....node import Context
 from .messages import UNRELATED, Ack, Beat, Copy, Entry, Ship
+from .settings import ns
 from .shipping import WINDOW
 
 if TYPE_CHECKING:
@@ -25,6 +27,7 @@ class Replica:
         self.server, self.log, self.store, self.primary, self.epoch = server, server.log, server.store, primary, epoch
         self.attached, self.commit, self.reported = False, 0, 0
         self.early: dict[int, Entry] = {}
+        self.gaps = Gaps(ns(server.config.retransmit_s))
 
     def beat(self, ctx: Context, message: Beat) -> None:
         """Compare the histories at the first heartbeat, and grant the lease."""
@@ -52,6 +55,9 @@ class Replica:
                 early[index] = entry
         if self._append(ctx, message.commit):
             self.acknowledge(ctx)
+        if not self.server.hanging.fetch:
+            count = len(message.entries)
+            self.gaps.arrived(ctx, self.primary, self.epoch, message.after, count, message.answers, log.last)
 
     def _append(self, ctx: Context, commit: int) -> bool:
         log, early = self.log, self.early

@@ -8,6 +8,7 @@ from typing import Any, ClassVar
 
 import msgspec
 
+from ....gaps import Resend
 from ....node import Context, Drain, Durable, Node, on, on_admin, on_batch_end, on_disconnect, on_timer
 from ....sessions import NONE
 from .config import ServerConfig
@@ -73,7 +74,7 @@ class Server(Node):
     """Every server votes. The first ``data_nodes`` also hold the data, and n1 begins as the primary."""
 
     messages: ClassVar[Any] = (
-        Beat | Ship | Copy | Ack | Superseded | Resign | Poll | Nominate | Status | Put | Get | Locate
+        Beat | Ship | Copy | Ack | Resend | Superseded | Resign | Poll | Nominate | Status | Put | Get | Locate
     )
     stored: ClassVar[Mapping[str, Any]] = MappingProxyType({"ballot": Ballot, "image": Image, "log": Entry})
 
@@ -201,6 +202,12 @@ class Server(Node):
             if self.settings.log_is_heartbeat:
                 self.election.heard(ctx)
 
+    @on_timer("gaps")
+    def ask_for_gaps(self, ctx: Context, key: None) -> None:
+        """Entries that were overtaken have not come."""
+        if replica := self.following():
+            replica.gaps.ask(ctx)
+
     @on(Copy)
     def copied(self, ctx: Context, source: str, message: Copy) -> None:
         """A snapshot has arrived."""
@@ -229,6 +236,12 @@ class Server(Node):
         """A server reports its progress."""
         if self.primary is not None and message.epoch == self.primary.epoch:
             self.primary.acknowledged(ctx, source, message)
+
+    @on(Resend)
+    def resend(self, ctx: Context, source: str, message: Resend) -> None:
+        """A replica lacks entries."""
+        if self.primary is not None and message.term == self.primary.epoch:
+            self.primary.shipping.resend(ctx, source, message, self.primary.commit)
 
     def _leading(self) -> Primary:
         assert self.primary is not None, "stepping down cancels the primary's timers"

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import deque
 from typing import TYPE_CHECKING
 
+from ....gaps import Resend
 from ....node import Context
 from ....sessions import NONE
 from .messages import UNRELATED, Ack, Beat, Copy, Ship
@@ -89,6 +90,13 @@ class Shipping:
                 ctx.send(name, Ship(self.epoch, peer.sent, entries, commit))
                 peer.sent, peer.told = peer.sent + len(entries), commit
         self._arm(ctx)
+
+    def resend(self, ctx: Context, source: str, message: Resend, commit: int) -> None:
+        """Fill a gap in a replica's log, unless its stream is about to start again or it needs a snapshot."""
+        after = message.after
+        if self.peers[source].sent is not None and after >= self.log.base:
+            entries = self.log.between(after, after + min(message.count, self.config.max_batch))
+            ctx.send(source, Ship(self.epoch, after, entries, commit, message.number))
 
     def acknowledged(self, ctx: Context, source: str, message: Ack) -> None:
         """Note a server's progress. ``held`` may go back, as after a crash; what counted for a commit stays counted."""
