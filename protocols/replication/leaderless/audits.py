@@ -12,9 +12,9 @@ from ..audits import once_changed
 from . import required
 from .client import Client
 from .coordinator import Reading
-from .items import NEVER, Version, newest
+from .items import NEVER, Version, alive, digest, newest
 from .ledgers import holds
-from .messages import Answer, Get, Got, Identity, Put, Replicate, Replicated, Stored
+from .messages import Answer, Get, Got, Identity, Put, Query, Replicate, Replicated, Stored
 from .server import Server
 
 
@@ -49,7 +49,7 @@ def _rejoins(ctx: Context, node: Server, servers: Servers) -> str | None:
 def _answers(ctx: Context, node: Server, turn: Turn) -> str | None:
     """A replica answers no read until it has rejoined, and a stand-in acknowledges only a hint that it keeps."""
     message = turn.message
-    for _, sent in turn.sends:
+    for _, sent in turn.said:
         if type(sent) is Answer and node.identity.joining:
             return f"{ctx.id} answers a read although it has lost its disk"
         if type(sent) is Replicated and type(message) is Replicate and message.stands_for:
@@ -63,7 +63,7 @@ def _reads(ctx: Context, node: Server, turn: Turn) -> str | None:
     """A read does not count a lost disk, and returns nothing older than its session's token before all replicas have
     answered. With ``read_repair=blocking``, it returns only what enough replicas have for its level."""
     work = node.rounds.get(getattr(turn.message, "round", node.last_round))
-    if not isinstance(work, Reading) or not work.done or not any(type(sent) is Got for _, sent in turn.sends):
+    if not isinstance(work, Reading) or not work.done or not any(type(sent) is Got for _, sent in turn.said):
         return None
     if node.identity.joining and ctx.id in work.counted:
         return f"{ctx.id} counts its own copy of {work.key} although it has lost its disk"
@@ -73,6 +73,25 @@ def _reads(ctx: Context, node: Server, turn: Turn) -> str | None:
         for zone, needed in required.per_zone(work.level, work.replicas, node.zones, ctx.id).items():
             if len({each for each in work.holders if zone in (None, node.zones[each])}) < needed:
                 return f"{ctx.id} returns a version of {work.key} that too few replicas have for {work.level}"
+    return None
+
+
+def _synced(ctx: Context, node: Server, turn: Turn) -> str | None:
+    """An answer that does not wait for the disk shows or counts a server's own copy only if that is synced."""
+    asked, disk = turn.message, turn.synced
+    if disk is None:
+        return None
+    for _, sent in turn.early:
+        if type(sent) is Answer and type(asked) is Query and not asked.hints:
+            stored = disk.read("item:" + asked.key)
+            if sent.item != stored if sent.full else sent.digest != digest(stored):
+                return f"{ctx.id} shows a version of {asked.key} that is not on its disk yet"
+        elif type(sent) is Stored and node.ledger[-1][0] == "wrote":
+            _, key, item, _, heard, _ = node.ledger[-1]
+            lacks = ctx.id in heard and not holds(node.config.conflict, disk.read("item:" + key), item)
+            # A tombstone may have expired since it was synced, and with it the writes that it replaced.
+            if lacks and alive(item) and not any(event[:2] == ("removed", key) for event in node.ledger):
+                return f"{ctx.id} counts its own copy of {key} before it is on its disk"
     return None
 
 
@@ -123,6 +142,7 @@ def audits() -> list[Audit]:
         Audit("rejoins_when_filled", _rejoins),
         Audit("replicas_answer", _answers, turns=True),
         Audit("coordinates_as_set", _reads, turns=True),
+        Audit("vouches_for_synced", _synced, turns=True),
         Audit("clock_is_persisted", _clock_on_disk, clients=True),
         each_incarnation("session_tokens_rise", _tokens, clients=True),
         each_incarnation("writes_follow_reads", _stamps, clients=True),

@@ -102,7 +102,11 @@ def _mark_wait(ctx: Context, name: str, work: Writing | Reading, silent: list[st
 
 
 class Coordinator(Detecting):
-    """The part of a server that works for clients."""
+    """The part of a server that works for clients.
+
+    Its own copy counts only once it is on disk, by a message to itself if need be. So its answers are ``early``, and a
+    quorum of other replicas hides its slow disk.
+    """
 
     def start(self, ctx: Context, durable: Durable) -> None:
         """No operation survives a crash: clients ask somebody else."""
@@ -156,8 +160,7 @@ class Coordinator(Detecting):
                 self.note("numbered", put.key, put.context)
             kept = self.keep(ctx, put.key, item)
             work.item = item = item if lww else kept
-            # It counts at once: no answer leaves before this turn's write is on disk.
-            work.heard.append(ctx.id)
+            ctx.send(ctx.id, Replicated(number))
         for replica in replicas:
             if replica in self.dead:
                 work.skipped += (replica,)
@@ -218,8 +221,10 @@ class Coordinator(Detecting):
 
     def _stored(self, ctx: Context, work: Writing, standing: tuple[str, ...]) -> None:
         work.done = True
-        ctx.send(work.client, Stored(work.operation, None if self.config.conflict == "lww" else work.item))
-        self.note_when_durable("wrote", work.key, work.item, work.level, tuple(work.heard), standing)
+        early = ctx.id not in standing  # a hint of our own counts before it is on disk
+        ctx.send(work.client, Stored(work.operation, None if self.config.conflict == "lww" else work.item), early=early)
+        note = self.note if early else self.note_when_durable
+        note("wrote", work.key, work.item, work.level, tuple(work.heard), standing)
 
     # --- reads -------------------------------------------------------------------------------------------------------
 
@@ -249,10 +254,10 @@ class Coordinator(Detecting):
         self._decide(ctx, number, work)
 
     def _ask(self, ctx: Context, number: int, work: Reading, server: str, digest: bool) -> None:
-        """Ask one server; ourselves at once, unless we have forgotten what we knew."""
+        """Ask one server; ourselves at once, unless our copy is not on disk yet or we have forgotten it."""
         if server not in work.asked:
             work.asked.append(server)
-        if server != ctx.id:
+        if server != ctx.id or work.key in self.unsynced:
             ctx.send(server, Query(number, work.key, digest, server not in work.replicas), early=True)
         elif not self.identity.joining:
             item = self.store.get(work.key)
@@ -289,7 +294,7 @@ class Coordinator(Detecting):
             if source not in work.holders:
                 work.holders.append(source)
         elif self.config.read_repair != "none" and work.merged is not None and source in work.replicas:
-            ctx.send(source, Replicate(message.round, work.key, work.merged, ""))
+            ctx.send(source, Replicate(message.round, work.key, work.merged, ""), early=True)
         self._answer_if_held(ctx, message.round, work)
 
     def _has(self, answer: Answer, item: Item | None) -> bool:
@@ -332,11 +337,7 @@ class Coordinator(Detecting):
         if stale and merged is not None and self.config.read_repair != "none":
             ctx.mark("read_repair", count=len(stale))
             for server in stale:
-                if server != ctx.id:
-                    ctx.send(server, Replicate(number, work.key, merged, ""))
-                else:
-                    self.keep(ctx, work.key, merged)
-                    work.holders.append(server)
+                ctx.send(server, Replicate(number, work.key, merged, ""), early=True)
         if self.config.read_repair == "blocking":
             self._answer_if_held(ctx, number, work)
         else:
@@ -354,7 +355,7 @@ class Coordinator(Detecting):
 
     def _got(self, ctx: Context, number: int, work: Reading) -> None:
         work.done = True
-        ctx.send(work.client, Got(work.operation, work.merged))
+        ctx.send(work.client, Got(work.operation, work.merged), early=True)
         self.note("read", number, work.key, work.merged, work.level, work.counted, work.standing)
 
     # --- the end of an operation -------------------------------------------------------------------------------------
@@ -374,10 +375,10 @@ class Coordinator(Detecting):
                 self._give_up(ctx, number, work)
 
     def _give_up(self, ctx: Context, number: int, work: Writing) -> None:
-        missing = [each for each in work.replicas if each not in work.heard]
+        missing = [each for each in work.replicas if each not in work.heard and each != ctx.id]
         self.timed_out(missing)
         # If every server is a replica, no stand-in will ever be found, and the write would wait for ever.
-        if self.config.sloppy and len(self.servers) > self.n and not work.done and not work.asked:
+        if self.config.sloppy and len(self.servers) > self.n and missing and not work.done and not work.asked:
             self.rounds[number] = work
             now = ctx.monotonic()
             self.deadlines.add(ctx, number, now + self.config.request_timeout, now)

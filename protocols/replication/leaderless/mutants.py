@@ -42,11 +42,18 @@ MUTANTS: tuple[Mutant, ...] = (
         file="coordinator",
         edits=(
             (
-                "            work.heard.append(ctx.id)\n        for replica in replicas:",
-                "            work.heard += [ctx.id, ctx.id]\n        for replica in replicas:",
+                "            ctx.send(ctx.id, Replicated(number))\n",
+                "            work.heard += [ctx.id, ctx.id]\n",
             ),
         ),
         caught_by=("quorums_are_counted", "quorums_intersect"),
+    ),
+    Mutant(
+        name="coordinator-counts-unsynced",
+        why="A coordinator that answers without waiting for its disk counts its own copy at once (section 4.5).",
+        file="coordinator",
+        edits=(("ctx.send(ctx.id, Replicated(number))", "work.heard.append(ctx.id)"),),
+        caught_by=("vouches_for_synced", "acknowledged_is_kept"),
     ),
     Mutant(
         name="read-rests-on-one-less",

@@ -30,6 +30,7 @@ class Replica:
         hints: by the replica that they are for, and by key.
         trees: a Merkle tree for each other server, over the keys that both keep. Read it through :meth:`tree`.
         unhashed: keys whose latest change is not in the trees yet.
+        unsynced: the keys whose latest change is not on disk yet, with its turn.
         ledger: what happened, for invariants: the last of ``events`` events in all.
     """
 
@@ -48,6 +49,7 @@ class Replica:
         self.events = 0
         self.held: deque[tuple[int, tuple[Any, ...]]] = deque()
         self.wrote = self.synced = 0  # turns: the last that wrote an item or a hint, and the last that is on disk
+        self.unsynced: dict[str, int] = {}
         self.forgot = durable.lost or bool(durable.corrupt)
         known = durable.get("identity")
         self.identity: Identity = known or Identity(ctx.id, False)
@@ -92,6 +94,7 @@ class Replica:
     def durable(self, ctx: Context, turn: int) -> None:
         """What was held back has left."""
         self.synced = turn
+        self.unsynced = {key: changed for key, changed in self.unsynced.items() if changed > turn}
         while self.held and self.held[0][0] <= turn:
             self.note(*self.held.popleft()[1])
 
@@ -111,7 +114,7 @@ class Replica:
         if new != old:
             self.store[key] = new
             ctx.persist("item:" + key, new)
-            self.wrote = ctx.turn
+            self.wrote = self.unsynced[key] = ctx.turn
             self._changed(key)
             self.note("kept", key, old, new)
             self.note_when_durable("has", key, new)
@@ -127,6 +130,7 @@ class Replica:
         """Forget a tombstone."""
         self.note("removed", key, self.store.pop(key), None)
         ctx.delete("item:" + key)
+        self.unsynced[key] = ctx.turn
         self._changed(key)
 
     def _changed(self, key: str) -> None:
@@ -176,10 +180,11 @@ class Replica:
         item = self.store.get(message.key)
         if message.hints:
             item = self.with_hints(message.key, item)
+        early = message.key not in self.unsynced  # writes of other keys do not concern it
         if message.digest:
-            ctx.send(source, Answer(message.round, False, None, items.digest(item)))
+            ctx.send(source, Answer(message.round, False, None, items.digest(item)), early=early)
         else:
-            ctx.send(source, Answer(message.round, True, item, 0))
+            ctx.send(source, Answer(message.round, True, item, 0), early=early)
 
     # --- hints -------------------------------------------------------------------------------------------------------
 
@@ -197,7 +202,7 @@ class Replica:
             # The first write's time: what was merged into it may be younger, but must not make it live longer.
             kept[key] = Hint(merged, ctx.wall() if old is None else old.at)
             ctx.persist(f"hint:{target}/{key}", kept[key])
-            self.wrote = ctx.turn
+            self.wrote = self.unsynced[key] = ctx.turn
         return True
 
     def with_hints(self, key: str, item: Item | None) -> Item | None:

@@ -23,7 +23,11 @@ class Round(msgspec.Struct):
 
 
 class Coordinator(Work):
-    """The part of a server that works for clients. It repeats nothing that was lost: the client retries."""
+    """The part of a server that works for clients. It repeats nothing that was lost: the client retries.
+
+    Its messages are ``early``, because none rests on its own disk: the layout is committed, and its own replica
+    answers by a message like any other, which does wait for the disk.
+    """
 
     def start(self, ctx: Context, durable: Durable) -> None:
         """Number rounds from a random start, so that no answer to an earlier incarnation matches one."""
@@ -54,7 +58,7 @@ class Coordinator(Work):
             message = Query(number, epoch, request.key)
         self.rounds[number] = Round(client, request, began, message, needed, {})
         for target in targets:
-            ctx.send(target, message)
+            ctx.send(target, message, early=True)
 
     def adopted(self, ctx: Context) -> None:
         """Begin every operation again under the new ring."""
@@ -85,8 +89,8 @@ class Coordinator(Work):
         request = work.request
         if isinstance(request, Put):
             self.note("wrote", work.began, request.key, request.item, tuple(work.heard))
-            ctx.send(work.client, Stored(request.number, None))
+            ctx.send(work.client, Stored(request.number, None), early=True)
         else:
             found = max(work.heard.values(), key=items.newest)
             self.note("read", work.began, request.key, found, tuple(work.heard))
-            ctx.send(work.client, Got(request.number, found))
+            ctx.send(work.client, Got(request.number, found), early=True)

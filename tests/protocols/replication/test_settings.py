@@ -106,7 +106,8 @@ def test_leaderless_routing_chooses_the_coordinator() -> None:
     ],
 )
 def test_a_leaderless_read_asks_all_replicas_or_the_nearest(params: dict[str, Any], asked: str) -> None:
-    assert recipients(traffic("leaderless", params | {"routing": "near"}).of("Query", source="n1")) == asked
+    queries = traffic("leaderless", params | {"routing": "near"}).of("Query", source="n1")
+    assert recipients([each for each in queries if each.to != "n1"]) == asked  # its own copy may wait for a sync
 
 
 @pytest.mark.parametrize("digests", [False, True])
