@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from ....audit import Audit, Servers, Turn, each_incarnation, is_majority
-from ....common_audits import Check
+from ....audit import Audit, Servers, Synced, Turn, each_incarnation, is_majority
+from ....common_audits import Check, vouches_for_synced
 from ....node import Context, Fail, Info
 from ....requests import Cas
 from ....sessions import NONE
@@ -103,7 +103,7 @@ def _answers(node: Server) -> Check:
             grants = [name for name, peer in primary.shipping.peers.items() if peer.stamp + length >= primary.lease]
             if not is_majority(ctx, (ctx.id, *grants)):
                 return "holds a lease that no majority has granted"
-        for _, sent in turn.sends:
+        for _, sent in turn.said:
             kind = type(sent)
             if kind is Ack and (sent.epoch != promised or node.ballot.recovering):
                 return f"acknowledged epoch {sent.epoch} against what it has promised, or may have"
@@ -329,9 +329,14 @@ def _writes(node: Server) -> Check:
     return check
 
 
+def _is_synced(node: Server, sent: Found, disk: Synced) -> bool:
+    return disk.last("log") >= sent.position[1]
+
+
 def audits() -> list[Audit]:
     """A fresh set for one run."""
     return [
+        vouches_for_synced({Found: _is_synced}),
         Audit("state_is_persisted", _on_disk),
         bounded(_sizes),
         _leases(),

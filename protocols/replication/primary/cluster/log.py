@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import deque
 from collections.abc import Iterable, Sequence
 
 from ....node import Context, Durable
@@ -13,6 +14,8 @@ class Log:
 
     Attributes:
         base, last: the index of the snapshot, and of the last entry.
+        synced: entries up to this index are on the disk.
+        syncing: (turn, last index) of the flushes that are not.
         epoch: of the last entry.
         ends: the last index of each epoch, oldest first. This is PostgreSQL's timeline history.
         tip: all keys after the last entry, whether reads may see that yet or not.
@@ -23,7 +26,8 @@ class Log:
     def __init__(self, durable: Durable, *, eager: bool) -> None:
         self.eager = eager
         self._load(durable.get("image", Image()), durable.log("log").entries)
-        self.flushed = self.last
+        self.flushed = self.synced = self.last
+        self.syncing: deque[tuple[int, int]] = deque()
 
     def _load(self, image: Image, entries: Iterable[Entry]) -> None:
         self.image = image
@@ -70,7 +74,18 @@ class Log:
     def flush(self, ctx: Context) -> None:
         """Write what is only in memory."""
         ctx.append("log", self.between(self.flushed, self.last))
+        if self.flushed < self.last:
+            self.syncing.append((ctx.turn, self.last))
         self.flushed = self.last
+
+    def on_disk(self, turn: int) -> None:
+        """The writes up to this turn are synced."""
+        while self.syncing and self.syncing[0][0] <= turn:
+            self.synced = self.syncing.popleft()[1]
+
+    def _replaced(self, ctx: Context) -> None:
+        """Until this turn is synced, the disk may hold other entries under the same indices."""
+        self.synced, self.syncing = UNRELATED, deque([(ctx.turn, self.flushed)])
 
     def fork(self, history: Sequence[Position]) -> int:
         """The last index that this log shares with a primary's, or ``UNRELATED`` if it cannot be rewound to there.
@@ -89,12 +104,14 @@ class Log:
         self._load(self.image, self.between(self.base, index))
         self.flushed = min(self.flushed, index)
         ctx.truncate_suffix("log", index + 1)
+        self._replaced(ctx)
 
     def install(self, ctx: Context, image: Image, entries: Sequence[Entry]) -> None:
         """Replace everything in one turn, so that no crash leaves less than was acknowledged before."""
         self._load(image, entries)
         self.flushed = image.index
         ctx.install_snapshot("image", image, "log", image.index)
+        self._replaced(ctx)
         self.flush(ctx)
 
     def compact(self, ctx: Context, index: int) -> None:

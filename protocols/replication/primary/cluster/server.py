@@ -9,7 +9,7 @@ from typing import Any, ClassVar
 import msgspec
 
 from ....gaps import Resend
-from ....node import Context, Drain, Durable, Node, on, on_admin, on_batch_end, on_disconnect, on_timer
+from ....node import Context, Drain, Durable, Node, on, on_admin, on_batch_end, on_disconnect, on_durable, on_timer
 from ....sessions import NONE
 from .config import ServerConfig
 from .election import Election
@@ -228,6 +228,11 @@ class Server(Node):
         """The periodic flush."""
         self.log.flush(ctx)
         ctx.set_timer("flush", self.settings.flush_interval)
+
+    @on_durable
+    def synced(self, ctx: Context, turn: int) -> None:
+        """Reads of these entries need not wait for the disk any more."""
+        self.log.on_disk(turn)
 
     # --- leading -----------------------------------------------------------------------------------------------------
 

@@ -64,7 +64,7 @@ class Store:
             if token <= log.position_at(self.applied):
                 del self.parked[number]
                 ctx.cancel_timer("read", number)
-                self._answer(ctx, client, read)
+                self._answer(ctx, client, read, token)
         if (index := min(self.applied, log.flushed) - retained) >= log.base + retained:
             log.compact(ctx, index)
 
@@ -81,14 +81,25 @@ class Store:
     def read(self, ctx: Context, client: str, read: Get, token: Position, patience: int) -> None:
         """Answer from a state that includes the token, or say after ``patience`` ns that there is none."""
         if token <= self.log.position_at(self.applied):
-            self._answer(ctx, client, read)
+            self._answer(ctx, client, read, token)
         elif read.number not in self.parked and len(self.parked) < self.config.max_pending:
             self.parked[read.number] = client, read, token
             ctx.set_timer("read", patience, read.number)
 
-    def _answer(self, ctx: Context, client: str, read: Get) -> None:
-        values = tuple([self.shown.get(key, _ABSENT)[1] for key in read.keys])
-        ctx.send(client, Found(read.number, self.log.position_at(self.highest), values))
+    def _answer(self, ctx: Context, client: str, read: Get, token: Position) -> None:
+        """If the synced part of the log gives the same answer, it leaves ``early`` and names that position.
+
+        That part must reach into the latest epoch, or a new primary could serve before its promotion is on disk.
+        """
+        log, shown = self.log, [self.shown.get(key, _ABSENT) for key in read.keys]
+        synced = min(self.highest, log.synced)
+        early = (
+            synced >= log.base
+            and all(index <= synced for index, _ in shown)
+            and log.position_at(synced) >= max(token, (log.epoch, 0))
+        )
+        position = log.position_at(synced if early else self.highest)
+        ctx.send(client, Found(read.number, position, tuple([value for _, value in shown])), early=early)
 
     def give_up(self, ctx: Context, number: int) -> None:
         """Tell the client of a waiting read to ask elsewhere."""
