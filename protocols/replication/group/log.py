@@ -8,10 +8,10 @@ import msgspec
 
 from ...consensus.raft.messages import AppendEntries, InstallSnapshot
 from ...consensus.raft.server import FOLLOWER, LEADER, Server
-from ...node import Context, on
+from ...node import Context, Durable, on
 from ...requests import Write
 from ...statemachine import Command
-from .messages import Entry
+from .messages import Entry, WriteSet
 
 STATE = "group"
 """The key under which the parent's state is in Raft's snapshots."""
@@ -48,6 +48,15 @@ class Log(Server):
     messages: ClassVar[Any] = Server.messages | Learn
     told = Learn(0, 0)
 
+    def start(self, ctx: Context, durable: Durable) -> None:
+        """Boot as a follower."""
+        self.under_way: set[str] = set()  # the calls whose write sets this leader has appended and not committed
+        super().start(ctx, durable)
+
+    def _stop_leading(self, ctx: Context) -> None:
+        super()._stop_leading(ctx)
+        self.under_way.clear()
+
     @on(Learn)
     def learn(self, ctx: Context, source: str, message: Learn) -> None:
         """A log that has the entry also has the leader's entries before it (Raft's Log Matching Property)."""
@@ -62,8 +71,10 @@ class Log(Server):
         self.learn(ctx, source, self.told)
 
     def propose(self, ctx: Context, entries: tuple[Entry, ...]) -> None:
-        """Append a batch, if this server leads."""
-        if self.role == LEADER:
+        """Append a batch, if this server leads. A copy of a write set under way would only lengthen the backlog."""
+        entries = tuple(each for each in entries if type(each) is not WriteSet or each.call not in self.under_way)
+        if self.role == LEADER and entries:
+            self.under_way.update(each.call for each in entries if type(each) is WriteSet)
             self._append(ctx, Command("", 0, Write("batch", msgspec.msgpack.encode(entries))))
             ctx.at_batch_end()
 
@@ -90,6 +101,6 @@ class Log(Server):
         batches = [entry.command.request for entry in self.log.after(self.commit, index - self.commit)]
         super()._learn_commit(ctx, index)
         ctx.broadcast(Learn(index, self.log.term(index)), self.progress, early=True)  # a majority has it on disk
-        ctx.emit(
-            Ordered(tuple(entry for batch in batches if type(batch) is Write for entry in decode_batch(batch.value)))
-        )
+        entries = tuple(entry for batch in batches if type(batch) is Write for entry in decode_batch(batch.value))
+        self.under_way.difference_update(each.call for each in entries if type(each) is WriteSet)
+        ctx.emit(Ordered(entries))
