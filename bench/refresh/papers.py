@@ -22,7 +22,10 @@ class Counts(NamedTuple):
 
 @dataclass(frozen=True)
 class Row:
-    """One protocol with one setting. ``why`` is the reason for its differences, apart from the waits of all nodes."""
+    """One protocol with one setting. ``why`` is the reason for its differences, apart from the waits of all nodes.
+
+    ``checked`` says that the paper's counts were compared with its text, and are not only recalled.
+    """
 
     protocol: str
     source: str
@@ -31,6 +34,7 @@ class Row:
     why: str = ""
     params: Mapping[str, Any] = field(default_factory=dict)
     nodes: int = 3
+    checked: bool = False
 
     @property
     def name(self) -> str:
@@ -44,33 +48,43 @@ def _always(hops: int, syncs: int) -> Counts:
 
 _LOCAL_READ = Counts((2, 0), (2, 0), (2, 1))
 _LOCAL_READ_NO_DISK = Counts((2, None), (2, 0), (2, 1))
-_DYNAMO = {"write": Counts((4, 1), (4, 1), (4, 2)), "read": Counts((4, 0), (4, 0), (4, 1))}
 
 ROWS = (
-    Row("raft", "Ongaro, 6.4 and 10.2.1", write=_always(4, 1), read=_always(4, 0)),
-    Row("raft", "Ongaro, 6.4.1", write=_always(4, 1), read=_always(2, 0), params={"reads": "lease"}),
+    Row("raft", "Ongaro, 6.4 and 10.2.1", write=_always(4, 1), read=_always(4, 0), checked=True),
+    Row("raft", "Ongaro, 6.4.1", write=_always(4, 1), read=_always(2, 0), params={"reads": "lease"}, checked=True),
     Row(
         "miniraft",
         "Ongaro and Ousterhout, figure 2 and section 8",
         write=Counts((4, 2), (4, 2), (4, 3)),
         read=Counts((4, 0), (4, 2), (4, 3)),
         why="Reads go through the log.",
+        checked=True,
     ),
-    Row("paxos", "Lamport, 2.5 and 3", write=_always(4, 1), read=_always(4, 1)),
+    Row("paxos", "Lamport, 2.5 and 3", write=_always(4, 1), read=_always(4, 1), checked=True),
     Row(
         "vr",
-        "Liskov and Cowling, 4.1",
+        "Liskov and Cowling, 4.1 and 6.3",
         write=Counts((4, 0), (4, 1), (4, 1)),
-        read=Counts((4, 0), (4, 1), (4, 1)),
-        why="The log is on disk by default.",
+        read=Counts((2, 0), (4, 1), (4, 1)),
+        why="The log is on disk by default. There are no leases, so reads go through it.",
+        checked=True,
     ),
-    Row("vr", "Liskov and Cowling, 4.1", write=_always(4, 0), read=_always(4, 0), params={"durable": False}),
+    Row(
+        "vr",
+        "Liskov and Cowling, 4.1 and 6.3",
+        write=_always(4, 0),
+        read=Counts((2, 0), (4, 0), (4, 0)),
+        why="There are no leases, so reads go through the log.",
+        params={"durable": False},
+        checked=True,
+    ),
     Row(
         "zab",
         "Junqueira et al., the broadcast phase; ZooKeeper's local reads",
         write=_always(4, 1),
         read=Counts((2, 0), (4, 1), (4, 1)),
         why="Reads are broadcast, and so are linearizable.",
+        checked=True,
     ),
     Row(
         "epaxos",
@@ -81,10 +95,11 @@ ROWS = (
     ),
     Row(
         "pbft",
-        "Castro and Liskov, 4.2",
-        write=Counts((5, None), (5, 3), (5, 3)),
-        read=Counts((5, None), (5, 3), (5, 3)),
-        why="Replicas restart, so each of the three phases is stored.",
+        "Castro and Liskov, 4.2 and 5.1",
+        write=Counts((4, None), (5, 3), (5, 3)),
+        read=Counts((2, None), (5, 3), (5, 3)),
+        why="Nothing is executed tentatively, and reads are ordered. Replicas restart, so each phase is stored.",
+        checked=True,
         nodes=4,
     ),
     Row(
@@ -100,16 +115,18 @@ ROWS = (
         write=Counts((4, None), (4, 3), (4, 3)),
         read=_LOCAL_READ_NO_DISK,
         why="Each member syncs before it forwards.",
+        checked=True,
     ),
     Row(
         "chain",
-        "Terrace and Freedman, 2.3",
-        write=Counts((4, None), (6, 3), (6, 3)),
+        "Terrace and Freedman, 2.2 and 2.3",
+        write=Counts((6, None), (6, 3), (6, 3)),
         read=_LOCAL_READ_NO_DISK,
-        why="Each member syncs before it forwards, and the head answers, not the tail.",
+        why="Each member syncs before it forwards.",
+        checked=True,
         params={"reads": "craq"},
     ),
-    Row("primary", "PostgreSQL's synchronous standbys", write=Counts((4, 2), (4, 2), (4, 3)), read=_LOCAL_READ),
+    Row("primary", "PostgreSQL's synchronous standbys", write=Counts((4, 2), (4, 2), (4, 3)), read=_always(2, 0)),
     Row(
         "isr",
         "Kafka's replication, with `acks=all`",
@@ -117,8 +134,8 @@ ROWS = (
         read=_always(2, 0),
         why="Under load, a record waits for the followers' next fetch, as in Kafka.",
     ),
-    Row("leaderless", "DeCandia et al., 4.5", _DYNAMO["write"], _DYNAMO["read"], nodes=9),
-    Row("ring", "DeCandia et al., 4.5", _DYNAMO["write"], _DYNAMO["read"], nodes=9),
+    Row("leaderless", "DeCandia et al., 4.5", write=_always(4, 1), read=_always(4, 0), nodes=9),
+    Row("ring", "DeCandia et al., 4.5", write=_always(4, 1), read=Counts((4, 0), (4, 0), (4, 1)), nodes=9),
     Row("multileader", "Petersen et al.", write=_always(2, 1), read=_LOCAL_READ),
     Row(
         "groupreplication",
@@ -165,10 +182,11 @@ ROWS = (
     ),
     Row(
         "percolator",
-        "Peng and Dabek, figure 6",
+        "Peng and Dabek, figure 6, up to the commit point",
         write=Counts((12, 3), (10, 2), (10, 5)),
         read=Counts((4, 0), (4, 0), (4, 2)),
         why="The primary is locked together with the others.",
+        checked=True,
         nodes=9,
     ),
     Row(
@@ -177,6 +195,7 @@ ROWS = (
         write=Counts((9, 2), (8, 2), (8, 2)),
         read=Counts((2, 0), (8, 2), (8, 2)),
         why="A branch reads and prepares at once. There are no timestamps, so readers lock too.",
+        checked=True,
         nodes=9,
     ),
 )
@@ -186,8 +205,12 @@ def table() -> str:
     """The rows in Markdown."""
     counts = [f"{kind}: {load}" for kind in ("write", "read") for load in Counts._fields]
     head = ["protocol", *counts, "source", "why it differs"]
-    rows = [[row.name, *map(_cell, (*row.write, *row.read)), row.source, row.why] for row in ROWS]
+    rows = [[row.name, *map(_cell, (*row.write, *row.read)), _source(row), row.why] for row in ROWS]
     return "\n".join(map(markdown_row, [head, ["---"] * len(head), *rows]))
+
+
+def _source(row: Row) -> str:
+    return row.source if row.checked else f"{row.source} †"
 
 
 def _cell(count: tuple[int, int | None]) -> str:
