@@ -40,7 +40,7 @@ VARIED = (
     "nodes", "clients", "threads", "rate", "arrival", "workload", "keys", "distribution", "skew", "zipf", "value_bytes",
     "network", "loss", "duplication", "fifo", "bandwidth", "clock_drift_ppm", "link", "actor_nodes", "restart",
     "generators", "write_share", "conflict_share", "leader_region", "preload", "machine_per_server", "key_draw",
-    "insert_share", "server_regions", "client_regions", *TIMES,
+    "insert_share", "server_regions", "client_regions", "reliable", *TIMES,
 )  # fmt: skip
 """The options of ``bench run`` that can be axes."""
 NO_PLACEHOLDERS = (

@@ -128,6 +128,7 @@ class RunOptions:
     insert_share: float | None = None
     server_regions: str | None = None
     client_regions: str | None = None
+    reliable: bool | None = None
 
 
 def duration_of(text: str, what: str) -> int:
@@ -294,6 +295,7 @@ def _network(options: RunOptions) -> Network:
             loss=options.loss,
             duplication=options.duplication,
             fifo=options.fifo or None,
+            reliable=options.reliable,
             bandwidth=options.bandwidth,
         ),
     )

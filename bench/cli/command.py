@@ -132,6 +132,8 @@ def _arguments(trial: Trial, typed: RunOptions | None) -> Iterable[str]:
     yield from option("loss", network.loss, None if asked else plain.loss)
     yield from option("duplication", network.duplication, plain.duplication)
     yield from ("--fifo",) if network.fifo else ()
+    if isinstance(network.reliable, bool):
+        yield "--reliable" if network.reliable else "--no-reliable"
     yield from option("bandwidth", network.bandwidth, plain.bandwidth)
     for text in format_faults(trial.faults, trial.duration):
         yield from ("--fault", text)

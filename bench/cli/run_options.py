@@ -178,7 +178,14 @@ _OPTIONS = (
     ),
     option(NETWORK, "--loss", type=NUMBER, help="Probability that a message is lost.  [default: 0]"),
     option(NETWORK, "--duplication", type=NUMBER, help="Probability that a message arrives twice.  [default: 0]"),
-    option(NETWORK, "--fifo", is_flag=True, help="Deliver the messages of each link in order."),
+    option(NETWORK, "--fifo", is_flag=True, help="Keep each link's order: a slow message holds up those behind it."),
+    option(
+        NETWORK,
+        "--reliable/--no-reliable",
+        default=None,
+        help="Links behave as TCP does: they keep the order, and a loss becomes a delay.  [default: only in a sweep "
+        "beside a real server]",
+    ),
     option(
         NETWORK,
         "--bandwidth",

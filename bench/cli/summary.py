@@ -21,6 +21,7 @@ from ..metrics.longest_outage import outages_text
 from ..metrics.sustained import lacked_clients
 from ..metrics.terms import KEPT_CONNECTING
 from ..metrics.utilization import LINK, WORK
+from ..network.delivered import GROUPS
 from ..report import sharing
 from ..report.logs import LOGS
 from ..report.protocol_metrics import beyond_clock_bound, matters
@@ -161,6 +162,20 @@ def _failures(result: Result) -> Iterable[tuple[str, str]]:
         yield "" if place else "failures", f"{reason} ({count:,})"
     if rest := sum(count for _, count in reasons[REASONS_SHOWN:]):
         yield "", f"other reasons ({rest:,}), which --json lists"
+
+
+def _links(result: Result) -> Iterable[tuple[str, str]]:
+    """What carried the traffic of real servers, and what ordered links made of a delay that varies."""
+    if result.server_links:
+        settings = {relay.tcp for relay in result.bias.relays if relay.tcp} if result.bias else set()
+        parts = {f"TCP {each.congestion_control}" for each in settings}
+        parts |= {f"queues of {each.queue_bytes:,} bytes" for each in settings if each.queue_bytes}
+        yield "links", ", ".join([result.server_links, *sorted(parts)])
+    varying = [(group, each) for group, each in result.link_delays.items() if each.p99_s != each.stated_p50_s]
+    for place, (group, each) in enumerate(varying):
+        delivered = f"median {duration(each.p50_s)}, p99 {duration(each.p99_s)}"
+        drawn = f"{duration(each.stated_p50_s)}, {duration(each.stated_p99_s)}"
+        yield "" if place else "link delay", f"{delivered} {GROUPS[group]} (as drawn: {drawn})"
 
 
 def _idle_partitions(result: Result) -> Iterable[tuple[str, str]]:
@@ -304,8 +319,7 @@ def _rows(result: Result) -> Iterable[tuple[str, str]]:
             f"null protocol {number(floor.null_over(result.spec.link, clients))} messages/s, "
             f"bare log {number(floor.log_ops_s)} ops/s{other}{bound}",
         )
-    if result.server_links:
-        yield "links", result.server_links
+    yield from _links(result)
     if result.clock is not None:
         yield "clocks", _clocks(result.clock)
     if result.bias is not None:

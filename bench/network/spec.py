@@ -8,6 +8,12 @@ from ..errors import UsageError
 from .latency import Constant, Empirical, Latency, Lognormal
 
 
+def _without_unset(struct: msgspec.Struct) -> str:
+    fields = msgspec.structs.asdict(struct)
+    shown = (f"{name}={value!r}" for name, value in fields.items() if value is not msgspec.UNSET)
+    return f"{type(struct).__name__}({', '.join(shown)})"
+
+
 class Regions(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     """A matrix of median round trips between regions, and where the nodes are.
 
@@ -29,9 +35,7 @@ class Regions(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=T
 
     def __repr__(self) -> str:
         """As msgspec has it, without ``measured`` if it is unset."""
-        fields = {name: getattr(self, name) for name in self.__struct_fields__}
-        shown = (f"{name}={value!r}" for name, value in fields.items() if value is not msgspec.UNSET)
-        return f"Regions({', '.join(shown)})"
+        return _without_unset(self)
 
     def logged(self) -> list[Empirical]:
         """The measured delays of all directed links that have some."""
@@ -53,12 +57,14 @@ class Network(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=T
         latency: one-way delay of each message, drawn independently (a link is not a pipe of 1/latency).
         loss: probability that a message is lost; where a measured latency has a higher one, that counts.
         duplication: probability that a message arrives twice, the copy with a delay of its own.
-        fifo: whether a link keeps the order of sending. Without it messages overtake each other.
+        fifo: whether a link keeps the order of sending. A slow message then holds up those behind it.
         bandwidth: bytes per second, per link and direction, or 0 for unlimited.
         regions: where given, decides the latency between nodes instead of ``latency``.
         client_latency: between clients and servers, where it differs from ``latency``.
         by_message: (type of message, delay on top of the link's) for messages of these types (sim): what storing takes
             beside sending, where a model counts both as one.
+        reliable: whether each link behaves as a TCP connection: it keeps the order, delays a lost message instead of
+            dropping it, and duplicates none. Unset means no, unless a sweep puts the protocol beside a real server.
     """
 
     latency: Latency = Constant(0)
@@ -69,6 +75,11 @@ class Network(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=T
     regions: Regions | None = None
     client_latency: Latency | None = None
     by_message: tuple[tuple[str, Latency], ...] = ()
+    reliable: bool | msgspec.UnsetType = msgspec.UNSET
+
+    def __repr__(self) -> str:
+        """As msgspec has it, without ``reliable`` if it is unset."""
+        return _without_unset(self)
 
     def validate(self) -> None:
         """Raise :class:`UsageError` if a probability or the bandwidth is out of range."""

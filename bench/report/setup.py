@@ -108,7 +108,7 @@ def network_parts(trial: Trial) -> list[str]:
     parts += filter(None, [client_delay_text(trial)])
     parts += [f"loss {network.loss:.2%}"] * bool(network.loss)
     parts += [f"duplication {network.duplication:.2%}"] * bool(network.duplication)
-    parts += ["links keep order"] * network.fifo
+    parts += ["reliable links"] if network.reliable else ["links keep order"] * network.fifo
     parts += [f"{number_text(network.bandwidth)} bytes/s per link"] * bool(network.bandwidth)
     return parts
 

@@ -84,6 +84,8 @@ def _defaults(trial: Trial) -> dict[str, Any]:
 def _value(name: str, value: Any) -> Any:
     if name == "rate" and value is None:
         return "closed loop"
+    if name == "reliable":
+        return bool(value)
     if value is None or value is msgspec.UNSET or value == ():
         return "none"
     if name in TIMES:

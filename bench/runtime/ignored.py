@@ -86,7 +86,13 @@ def _faults(setup: Setup) -> Finding:
     for fault in setup.trial.faults:
         if setup.system is None and tag_of(fault) == "drain":
             return PARTLY, f"'{format_fault(fault)}' kills it without notice, because its protocol has no such message"
-        if setup.system is not None and isinstance(fault, LossyLink) and fault.duplication:
+    return _duplicating_faults(setup)
+
+
+def _duplicating_faults(setup: Setup) -> Finding:
+    once = setup.system is not None or setup.trial.network.reliable
+    for fault in setup.trial.faults:
+        if once and isinstance(fault, LossyLink) and fault.duplication:
             return PARTLY, f"'{format_fault(fault)}' loses messages, but duplicates none"
     return None
 
@@ -126,7 +132,15 @@ def _client_latency(setup: Setup) -> Finding:
 
 
 def _duplication(setup: Setup) -> Finding:
-    return None if setup.system is None or setup.packets else (NONE, "TCP delivers everything once")
+    if setup.system is None:
+        return (NONE, "with --reliable, links deliver everything once") if setup.trial.network.reliable else None
+    return None if setup.packets else (NONE, "TCP delivers everything once")
+
+
+def _unreliable(setup: Setup) -> Finding:
+    if setup.system is None or setup.trial.network.reliable:
+        return None
+    return NONE, "a real server's TCP connections are always reliable"
 
 
 # --- the workload ---------------------------------------------------------------------------------------------------
@@ -221,6 +235,7 @@ RULES: Mapping[str, tuple[str, Rule]] = {
     "network.loss": ("--loss", _all_links),
     "network.bandwidth": ("--bandwidth", _all_links),
     "network.duplication": ("--duplication", _duplication),
+    "network.reliable": ("--no-reliable", _unreliable),
     "workload.arrival": ("--arrival", _arrival),
     "workload.keys": ("--keys", _keys),
     "workload.distribution": ("--distribution", _distribution),
@@ -260,7 +275,9 @@ def _of_keys(setup: Setup) -> Finding:
 
 
 PROTOCOL_RULES: Mapping[str, Rule] = {
+    "faults": _duplicating_faults,
     "network.client_latency": _client_latency,
+    "network.duplication": _duplication,
     "workload.keys": _of_keys,
     "workload.distribution": _of_keys,
     "workload.value_bytes": _of_registers,

@@ -29,6 +29,7 @@ from ..metrics.throughput import backlog_growth, throughput
 from ..metrics.timeline import time_series, timeline
 from ..metrics.utilization import utilization
 from ..metrics.waits import client_outages, key_outage
+from ..network.delivered import delay_warnings
 from ..network.replay import Replays
 from ..runtime import opinions
 from ..trial import (
@@ -209,7 +210,7 @@ def assess(
         | figures(history, kind_of(trial.workload, family)),
         metrics=metrics,
         stated=stated(trial, family),
-        warnings=(*record.warnings, in_flight(trial, family).warning) if record.shed else record.warnings,
+        warnings=_warnings(trial, record, family),
         faults=faults,
         costs=record.costs,
         utilization=utilization(record, warmup, end),
@@ -224,12 +225,19 @@ def assess(
         leaders=tuple(LeaderChange(at_s=seconds(at), node=node) for at, node in record.leaders),
         member_hosts={each["nodes"]: each["machine"] for each in record.workers if {"system", "machine"} <= set(each)},
         server_links=record.server_links,
+        link_delays=record.link_delays,
         took_s=record.took_s,
         spec=trial,
         provenance=provenance,
     )
     result = msgspec.structs.replace(result, metrics=metrics | until_fault_end(result, gap))
     return result if record.floor is None else with_floor(result, record.floor)
+
+
+def _warnings(trial: Trial, record: RunRecord, family: Family) -> tuple[str, ...]:
+    shed = [in_flight(trial, family).warning] if record.shed else []
+    fifo = trial.network.fifo and not (trial.network.reliable or record.server_links)
+    return (*record.warnings, *shed, *delay_warnings(record.link_delays, fifo=fifo))
 
 
 def _steady_since_s(history: History, until: int) -> float | None:

@@ -91,7 +91,7 @@ def _of_relays(relays: Sequence[RelayBias]) -> Iterator[Doubt]:
         yield Doubt("relay_cpu", f"{text}, so it may have been the limit, not the system")
     if relays and (worst := max(relays, key=lambda each: each.dropped)).dropped:
         text = f"{_relay_name(worst)} dropped {plural(worst.dropped, 'packet')} that the trial did not ask it to"
-        yield Doubt("relay_dropped", f"{text}: lower the load, or raise net.core.rmem_max there")
+        yield Doubt("relay_dropped", f"{text}: lower the load")
 
 
 def _relay_name(relay: RelayBias) -> str:

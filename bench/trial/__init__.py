@@ -16,6 +16,7 @@ from ..checkers.verdict import Verdict
 from ..errors import EXIT_HARNESS, EXIT_THRESHOLD, EXIT_UNKNOWN, EXIT_VALID, EXIT_VIOLATION, UsageError
 from ..faults.load import Rates, check_load_changes, load_changes
 from ..faults.spec import Byzantine, FaultRecord, Nemesis, StoredFault
+from ..network.delivered import LinkDelay
 from ..network.spec import Network
 from ..workload.spec import Workload
 from .capacity import Capacity
@@ -379,6 +380,7 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
         member_hosts: the address of each member of a real system that ran on a cluster. For actors, see ``bias``.
         server_links: what carried the traffic of real servers: ``direct connections``, ``a TCP proxy`` or ``a private
             network``. It is empty for protocols, and in results up to release 0.4.0.
+        link_delays: the one-way delay that ordered links delivered between ``servers``, and to and from ``clients``.
         cpus: what Ray reserved for it; None if it was simulated, or ran without Ray.
         reruns: how often a sweep started it again because its host or its worker process was lost.
         history: path of the Parquet file, relative to the run's folder; empty if not stored.
@@ -461,6 +463,7 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
     leaders: tuple[LeaderChange, ...] = ()
     member_hosts: dict[str, str] = {}
     server_links: str = ""
+    link_delays: dict[str, LinkDelay] = {}
     cpus: Cpus | None = None
     reruns: int = 0
     took_s: float = 0.0

@@ -186,6 +186,21 @@ DIRECT, PROXY, PRIVATE_NETWORK = "direct connections", "a TCP proxy", "a private
 """The kinds of links of real servers."""
 
 
+class TcpSettings(msgspec.Struct, frozen=True, kw_only=True):
+    """What decides how TCP behaves in a private network on one machine.
+
+    Attributes:
+        congestion_control: ``cubic``, or ``reno`` if the kernel lacks that.
+        receive_buffer, send_buffer: the bytes to which the buffers of a connection may grow.
+        queue_bytes: a link with a bandwidth drops the packets that find so many waiting; 0 without a bandwidth.
+    """
+
+    congestion_control: str
+    receive_buffer: int
+    send_buffer: int
+    queue_bytes: int = 0
+
+
 class RelayBias(msgspec.Struct, frozen=True, kw_only=True):
     """What one relay of a trial's private network did to it.
 
@@ -195,6 +210,7 @@ class RelayBias(msgspec.Struct, frozen=True, kw_only=True):
         dropped: packets that it lost although the trial did not ask for that.
         lateness_p99_s: of its timers, until the load ended.
         silence_s: the longest time for which it heard nothing of another relay, beyond the interval of their beats.
+        tcp: the settings of its namespaces; None up to release 0.5.0, which used those of the machine.
     """
 
     machine: str
@@ -202,6 +218,7 @@ class RelayBias(msgspec.Struct, frozen=True, kw_only=True):
     dropped: int
     lateness_p99_s: float = 0.0
     silence_s: float = 0.0
+    tcp: TcpSettings | None = None
 
 
 class Bias(msgspec.Struct, frozen=True, kw_only=True):

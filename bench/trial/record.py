@@ -15,6 +15,7 @@ from ..history import OK, History
 from ..history.emitted import BOOTED, CRASHED, ENDED, STEPPED, Emitted, Ended, Events
 from ..history.history import NEVER
 from ..history.spans import MARK, Span
+from ..network.delivered import LinkDelay
 from ..workload.loads import is_write
 from . import Bias, ClockReport, Floor, NodeCost
 
@@ -97,7 +98,7 @@ class RunRecord:
         failures: for each reason that clients gave, the ns at which operations ended as ``fail`` or ``info``.
         links_busy: for each link with a bandwidth, as ``n1>n2``, the ns that it needs to send what the load gave it.
         links_busy_later: the same for what it was given after the load.
-        server_links: see :class:`bench.trial.Result`.
+        server_links, link_delays: see :class:`bench.trial.Result`.
         recorded: (ray) returns the recorded messages that are nearest to some moments. Once the run is judged,
             ``recording`` takes its place; see :mod:`.messages`.
     """
@@ -145,6 +146,7 @@ class RunRecord:
     bypassed: str = ""
     links_busy_later: dict[str, int] = field(default_factory=dict)
     server_links: str = ""
+    link_delays: dict[str, LinkDelay] = field(default_factory=dict)
 
 
 QUIET = 500_000_000

@@ -39,6 +39,7 @@ SIMULATED: dict[str, dict[str, Any]] = {
     "network": {"latency": None, "network": "ec2-2013"},
     "leader_region": {"latency": None, "network": "ec2-2013", "leader_region": "EU"},
     "trace_order": {"latency": "TRACE", "trace_order": "random"},
+    "reliable": {"loss": 0.1, "reliable": True},
     "fifo": {"rate": 500, "fifo": True},
     "fault": {"fault": "crash n1 at 100ms"},
     "param": {"param": "heartbeat_s=10ms"},

@@ -301,7 +301,7 @@ def _plain_network(trial: Trial) -> Iterator[Trial]:
     if network.regions is None:
         constant = Constant(round(mean_of(network.latency) / 100_000) * 100_000)
         yield msgspec.structs.replace(trial, network=Network(latency=constant))
-    for field in ("loss", "duplication", "fifo", "bandwidth", "client_latency"):
+    for field in ("loss", "duplication", "fifo", "bandwidth", "client_latency", "reliable"):
         plain = msgspec.structs.replace(trial.network, **{field: getattr(Network(), field)})
         yield msgspec.structs.replace(trial, network=plain)
 

@@ -33,13 +33,19 @@ class Address(msgspec.Struct, frozen=True):
 
 
 class LinkTrouble(msgspec.Struct, frozen=True):
-    """Faults of one directed link. ``cut_by``: the numbers of those that cut it."""
+    """Faults of one directed link.
+
+    Attributes:
+        cut_by: the numbers of those that cut it.
+        omitted: a loss that happens in a process, so that a reliable link does not repair it.
+    """
 
     cut: bool = False
     loss: float = 0.0
     duplication: float = 0.0
     extra: tuple[Latency, ...] = ()
     cut_by: tuple[int, ...] = ()
+    omitted: float = 0.0
 
 
 class NodeTrouble(msgspec.Struct, frozen=True):
@@ -238,6 +244,7 @@ class HostReport(msgspec.Struct, frozen=True):
         messages: what each of its incarnations has recorded; ``recording``: what that cost the last one in the load.
         links_busy: as in a run's record, of the links that end here; empty if the process missed the load's start.
         links_busy_later: likewise.
+        delays: of the ordered links that end here; see :mod:`bench.network.delivered`.
     """
 
     host: str
@@ -254,6 +261,7 @@ class HostReport(msgspec.Struct, frozen=True):
     recording: int = 0
     links_busy: dict[str, int] = {}
     links_busy_later: dict[str, int] = {}
+    delays: dict[str, list[int]] = {}
 
 
 class LoadReport(msgspec.Struct, frozen=True):

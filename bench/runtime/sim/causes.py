@@ -19,7 +19,6 @@ from ..world import TimerId
 from . import paths
 from .machine import MESSAGE, REQUEST, SYNCED, TIMER, WORK, Machine
 from .paths import Path, Turn, Wait, Waits
-from .wires import Arrivals
 from .world import World
 
 
@@ -190,15 +189,20 @@ class CausalWorld(World):
         super()._release(machine, engine, leave)
         self._leaving.clear()
 
-    def _trace_send(self, source: str, target: str, message: Any, leave: int, arrivals: Arrivals) -> None:
+    def _trace_send(self, source: str, target: str, message: Any, leave: int, numbers: Sequence[int]) -> None:
         waiting = self._leaving.get((target, id(message)))
         turn = waiting.popleft() if waiting else self._pending[self._releasing].latest  # no turn made a lie
         waits = self._until_it_leaves(turn)
         if target != turn.node:
             name = type(message.message if type(message) is Scoped else message).__name__
             waits = ((leave, Wait("network", f"{turn.node} to {target}", name)), *waits)
-        for number, arrival in arrivals:
-            self._in_flight[number] = (turn, ((arrival, Wait("cpu", target, paths.QUEUE)), *waits))
+        for number in numbers:
+            self._in_flight[number] = (turn, waits)
+
+    def _under_way(self, arrival: int, number: int, target: Machine, source: str, message: Any) -> None:
+        turn, waits = self._in_flight[number]
+        self._in_flight[number] = (turn, ((arrival, Wait("cpu", target.name, paths.QUEUE)), *waits))
+        super()._under_way(arrival, number, target, source, message)
 
     def deliver_copy(self, source: str, target: Machine, message: Any) -> int:
         """A message of an earlier term has no cause that concerns an open request, so a path ends at it."""

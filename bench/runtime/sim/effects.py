@@ -18,7 +18,7 @@ from ..sizes import size_of
 from ..stamping import restated
 from .link import Link
 from .lives import Lives
-from .machine import CALL, DELIVER, FENCED, SYNCED, Machine
+from .machine import DELIVER, FENCED, SYNCED, Machine
 
 
 class Effects(Lives):
@@ -50,10 +50,6 @@ class Effects(Lives):
         self.fences: list[tuple[str, str]] = []
         self.on_reply = on_reply
         self.on_fence: Callable[[str], None] = lambda node: self.crash(self.machines[node])
-
-    def at(self, time: int, call: Callable[[], None]) -> None:
-        """Run ``call`` at virtual time ``time``."""
-        heappush(self._heap, (time, next(self._sequence), CALL, None, call, None))
 
     def _release(self, machine: Machine, engine: Engine, leave: int) -> None:
         source = machine.name
@@ -89,7 +85,12 @@ class Effects(Lives):
                     for extra in link.extra:
                         at += extra()
                 if link.fifo:
+                    drawn, tally = at, link.tally
                     at = link.last_arrival = at if at > link.last_arrival else link.last_arrival
+                    if tally.skip:
+                        tally.skip -= 1
+                    else:
+                        tally.note(drawn - begin, at - begin)
                 heappush(heap, (at, next(sequence), DELIVER, link.target, source, message))
                 if link.duplication and link.random() < link.duplication:
                     heappush(heap, (link.arrive(begin), next(sequence), DELIVER, link.target, source, message))

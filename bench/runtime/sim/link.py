@@ -4,9 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from random import Random
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
+from ...network.delivered import Tally
 from ...network.latency import Constant, Latency, loss_of, sampler
+from ...network.ordering import Path
+from ...network.reliable import Stream
 from ...network.replay import Replay
 from ...network.spec import Network
 
@@ -21,7 +24,10 @@ class Link:
         constant: the delay in ns where it does not vary, else -1 and ``draw`` is asked.
         cuts: how many partitions cut this link now.
         lossy: (loss, duplication) of each fault in force; the worst counts.
-        simple: it has no bandwidth, no measured trace and no watcher, so the world's loop handles its messages itself.
+        omitted: the loss of each omission in force. It happens in a process, so a reliable link does not repair it.
+        path, stream: of a reliable link; its world sets the latter.
+        tally: counts its delays, if it keeps the order.
+        simple: it is not reliable and has no bandwidth, trace or watcher, so the world's loop handles its messages.
         direct: it is ``simple``, and treats all types of messages alike.
         random: of :attr:`rng`; set only once the link loses or duplicates messages.
         replay: of the measured trace that says the delay, by the time of sending.
@@ -50,11 +56,15 @@ class Link:
         "last_arrival",
         "loss",
         "lossy",
+        "omitted",
+        "path",
         "random",
         "replay",
         "sent",
         "shared",
         "simple",
+        "stream",
+        "tally",
         "target",
         "watched",
     )
@@ -68,6 +78,7 @@ class Link:
         between_servers: bool,
         watched: bool = False,
         replay: Replay | None = None,
+        tally: Tally | None = None,
     ) -> None:
         """``rng`` may be a seed: a source costs 2.5 kB, and of a million links without chance none needs one."""
         self.target = target
@@ -81,6 +92,10 @@ class Link:
         self.lossy: list[tuple[float, float]] = []
         self.extra: list[Callable[[], int]] = []
         self.fifo = network.fifo
+        self.omitted: list[float] = []
+        self.tally = tally or Tally()
+        self.path = Path(latency, self.rng, replay, self.tally) if network.reliable else None
+        self.stream: Stream[tuple[int, str, Any]] | None = None
         self.bandwidth = network.bandwidth
         self.last_arrival = 0
         self.free_at = self.busy = 0
@@ -89,7 +104,7 @@ class Link:
         self.between_servers = between_servers
         self.watched = watched
         self.by_message = {name: sampler(delay, self.rng) for name, delay in network.by_message}
-        self.simple = not (self.bandwidth or watched or replay is not None)
+        self.simple = not (self.bandwidth or watched or replay is not None or network.reliable)
         self.direct = self.simple and not self.by_message
         self.settle()
 
@@ -106,11 +121,16 @@ class Link:
         return self.direct and not (self.cuts or self.loss or self.duplication or self.fifo or self.extra)
 
     def settle(self) -> None:
-        """Recompute what follows from the faults in force, after a change of ``lossy``."""
+        """Recompute what follows from the faults in force, after they have changed."""
         loss, duplication = self._loss, self._duplication
         for lost, duplicated in self.lossy:
             loss = lost if lost > loss else loss
             duplication = duplicated if duplicated > duplication else duplication
+        if self.path is not None:
+            self.path.settle(self.extra, loss, cut=self.cuts > 0)
+            loss = duplication = 0.0
+        if self.omitted:
+            loss = max(loss, *self.omitted)
         self.loss, self.duplication = loss, duplication
         if loss or duplication:
             self.random = self.rng.random
@@ -124,14 +144,18 @@ class Link:
         if self.replay is not None and self.replay.lost(leave):
             return ()
         if self.bandwidth:
-            # The link sends one message after the other; the delay comes on top of the queue.
-            takes = int(size * 1e9 / self.bandwidth)
-            self.busy += takes
-            leave = self.free_at = max(leave, self.free_at) + takes
+            leave = self.queued(leave, size)
         first = self.arrive(leave)
         if self.duplication and self.random() < self.duplication:
             return first, self.arrive(leave)
         return (first,)
+
+    def queued(self, leave: int, size: int) -> int:
+        """When a message has left a link with a bandwidth, which sends one after the other. The delay comes on top."""
+        takes = int(size * 1e9 / self.bandwidth)
+        self.busy += takes
+        self.free_at = max(leave, self.free_at) + takes
+        return self.free_at
 
     def arrive(self, leave: int) -> int:
         """When one copy arrives that is not lost."""
@@ -142,5 +166,7 @@ class Link:
         for extra in self.extra:
             at += extra()
         if self.fifo:
-            at = self.last_arrival = max(at, self.last_arrival)
+            self.last_arrival = max(at, self.last_arrival)
+            self.tally.note(at - leave, self.last_arrival - leave)
+            return self.last_arrival
         return at

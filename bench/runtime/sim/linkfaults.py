@@ -35,11 +35,13 @@ class LinkFaults(Firing):
         links = [self.world.link(self.world.machines[source], target) for source, target in pairs]
         for link in links:
             link.cuts += 1
+            link.settle()
         sent = sum(link.sent for link in links)
 
         def undo() -> None:
             for link in links:
                 link.cuts -= 1
+                link.settle()
             record = self.records[number]
             if record["kind"] in spec.PARTITIONS:  # a cut link loses every message that is handed to it
                 record["cut_a_message"] = sum(link.sent for link in links) > sent
@@ -91,20 +93,18 @@ class LinkFaults(Firing):
         extra = sampler(fault.extra, self.rng)
         for link in links:
             link.extra.append(extra)
+            link.settle()
 
         def undo() -> None:
             for link in links:
                 link.extra.remove(extra)
+                link.settle()
 
         self._record(fault, machines, fault.length, undo, roles=roles_of(found))
 
     def _lossy_link(self, fault: spec.LossyLink) -> None:
         machines, links, found = self._links_of(fault)
-        self._lose(fault, machines, links, (fault.loss, fault.duplication), roles=roles_of(found))
-
-    def _lose(
-        self, fault: AnyFault, machines: list[Machine], links: list[Link], odds: tuple[float, float], **noted: Any
-    ) -> None:
+        odds = fault.loss, fault.duplication
         for link in links:
             link.lossy.append(odds)
             link.settle()
@@ -114,7 +114,7 @@ class LinkFaults(Firing):
                 link.lossy.remove(odds)
                 link.settle()
 
-        self._record(fault, machines, fault.length, undo, **noted)  # type: ignore[union-attr]
+        self._record(fault, machines, fault.length, undo, roles=roles_of(found))
 
     def _send_omission(self, fault: spec.SendOmission) -> None:
         self._omit(fault, sending=True)
@@ -131,7 +131,16 @@ class LinkFaults(Firing):
             for other in world.machines.values()
             if other is not machine
         ]
-        self._lose(fault, machines, links, (fault.loss, 0.0))
+        for link in links:
+            link.omitted.append(fault.loss)
+            link.settle()
+
+        def undo() -> None:
+            for link in links:
+                link.omitted.remove(fault.loss)
+                link.settle()
+
+        self._record(fault, machines, fault.length, undo)
 
     def _byzantine(self, fault: spec.Byzantine) -> None:
         """Two lies of one node at a time are one too many: the later replaces the earlier."""

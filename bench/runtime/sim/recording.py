@@ -13,6 +13,7 @@ from ...checkers.verdict import Verdict
 from ...faults.load import with_load_changes
 from ...faults.spec import FaultRecord
 from ...history.emitted import Emitted, described
+from ...network.delivered import link_delays
 from ...trial import NodeCost
 from ...trial.record import Mark, RunRecord, TraceEvent
 from ..phases import handler_verdict, liveness_verdict
@@ -131,6 +132,7 @@ def record_of(run: Simulation, load_end: int, dead: str, equal: Verdict | None, 
         },
         links_busy=dict(busy.links) if busy else {},
         links_busy_later=dict(busy_so_far(world).links - run.links_at_load_end) if busy else {},
+        link_delays=link_delays([world.tallies.samples()]),
         figures=figures,
         discarded=next((each.discarded() for each in world.invariants if hasattr(each, "discarded")), None),
         warnings=tuple(run.checking.warnings.values()),

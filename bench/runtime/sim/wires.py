@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
+from functools import partial
 from heapq import heappush
 from typing import Any
 
@@ -11,7 +12,9 @@ import msgspec
 from protocols.family import Invariant
 from protocols.node import Node
 
+from ...network.delivered import Tallies
 from ...network.latency import Constant
+from ...network.reliable import Stream
 from ...network.replay import Replays
 from ...network.spec import Network, latency_between
 from ..child import Scoped
@@ -19,13 +22,10 @@ from ..decoding import MixedDecoder, message_decoder
 from ..sizes import size_of
 from .frames import Frames, fits, requests_within
 from .link import Link
-from .machine import DELIVER, Machine
+from .machine import CALL, DELIVER, Machine
 from .services import Services
 
 _encode = msgspec.msgpack.Encoder().encode
-
-Arrivals = Sequence[tuple[int, int]]
-"""The number of each copy of a message that is not lost, and when it arrives."""
 
 MANY = 200
 """Machines beyond which servers share links that are all alike."""
@@ -38,10 +38,22 @@ class Wires(Services):
     replays: of its measured traces.
     dropped: messages that reached nobody.
     room: requests to come before a message could fill more than a frame; below 0, each is looked at.
+    tallies: the delays of ordered links.
     watching: every message goes through :meth:`send_with_care`.
     """
 
-    __slots__ = ("_codecs", "_frames", "_uniform", "common", "dropped", "network", "replays", "room", "watching")
+    __slots__ = (
+        "_codecs",
+        "_frames",
+        "_uniform",
+        "common",
+        "dropped",
+        "network",
+        "replays",
+        "room",
+        "tallies",
+        "watching",
+    )
 
     def __init__(
         self, seed: int, network: Network, invariants: Sequence[Invariant], hashing: bool, tracing: bool, codec: bool
@@ -51,6 +63,7 @@ class Wires(Services):
         self.network = network
         self.replays = Replays(network, seed)
         self.dropped = 0
+        self.tallies = Tallies()
         self.expect(0, 0)
         self.watching = tracing or codec
         self._codecs: dict[type[Node], msgspec.msgpack.Decoder[Any] | MixedDecoder] | None = {} if codec else None
@@ -61,8 +74,12 @@ class Wires(Services):
             isinstance(network.latency, Constant)
             and network.regions is None
             and not (network.loss or network.duplication or network.fifo or network.bandwidth or network.by_message)
-            and not self.watching
+            and not (network.reliable or self.watching)
         )
+
+    def at(self, time: int, call: Callable[[], None]) -> None:
+        """Run ``call`` at virtual time ``time``."""
+        heappush(self._heap, (time, next(self._sequence), CALL, None, call, None))
 
     def expect(self, value_bytes: int, servers: int) -> None:
         """Requests will come with values of that size, and so many servers may tell of them."""
@@ -111,7 +128,10 @@ class Wires(Services):
                 between, latency, network = False, Constant(0), Network()
             rng = f"{self.seed}/link/{source.name}/{target}"
             replay = self.replays.of(latency) if self.replays else None
-            link = source.links[target] = Link(to, latency, network, rng, between, self.watching, replay)
+            tally = self.tallies.of(between_servers=between)
+            link = source.links[target] = Link(to, latency, network, rng, between, self.watching, replay, tally)
+            if link.path is not None:
+                link.stream = Stream(link.path, self.at, partial(self._streamed, to))
         return link
 
     def send_with_care(self, link: Link, source: str, message: Any, leave: int) -> None:
@@ -122,20 +142,47 @@ class Wires(Services):
         name, target = type(message).__name__, link.target
         slower = link.by_message.get(name)
         begin = leave if slower is None else leave + slower()
-        times = link.arrivals(begin, size_of(message) if link.bandwidth else 0)
-        arrivals = [(next(self._sequence), arrival) for arrival in times]
-        for number, arrival in arrivals:
-            heappush(self._heap, (arrival, number, DELIVER, target, source, message))
+        if link.path is None or link.stream is None:
+            times = link.arrivals(begin, size_of(message) if link.bandwidth else 0)
+        elif link.path.cut or (link.loss and link.random() < link.loss):
+            times = ()
+        else:
+            number = next(self._sequence)
+            if self.trace is not None:
+                self._trace_send(source, target.name, sent, leave, (number,))
+            begin = link.queued(begin, size_of(message)) if link.bandwidth else begin
+            link.stream.send(begin, (number, source, message))
+            return
+        numbers = [next(self._sequence) for _ in times]
         if self.trace is not None:
-            self._trace_send(source, target.name, sent, leave, arrivals)
-        if not arrivals:
+            self._trace_send(source, target.name, sent, leave, numbers)
+        for copy, arrival in enumerate(times):
+            self._under_way(arrival, numbers[copy], target, source, message)
+        if not times:
             self.dropped += 1
             number = next(self._sequence)
             self.note("send", source, target.name, name, number, message, leave)
             self.note("drop", target.name, source, name, number, None, leave)
 
-    def _trace_send(self, source: str, target: str, message: Any, leave: int, arrivals: Arrivals) -> None:
-        for number, _ in arrivals:
+    def _under_way(self, arrival: int, number: int, target: Machine, source: str, message: Any) -> None:
+        heappush(self._heap, (arrival, number, DELIVER, target, source, message))
+
+    def _streamed(self, target: Machine, arrival: int | None, sent: tuple[int, str, Any]) -> None:
+        number, source, message = sent
+        if arrival is None:
+            self.dropped += 1
+            self.note("drop", target.name, source, type(message).__name__, number)
+        else:
+            self._under_way(arrival, number, target, source, message)
+
+    def _break_streams(self, machine: Machine) -> None:
+        """Nothing is sent again from or to a machine that has crashed."""
+        for link in (*machine.links.values(), *(each.links.get(machine.name) for each in self.machines.values())):
+            if link is not None and link.stream is not None:
+                link.stream.reset()
+
+    def _trace_send(self, source: str, target: str, message: Any, leave: int, numbers: Sequence[int]) -> None:
+        for number in numbers:
             self.note("send", source, target, type(message).__name__, number, message, leave)
 
     def deliver_copy(self, source: str, target: Machine, message: Any) -> int:

@@ -6,6 +6,7 @@ import asyncio
 from collections import Counter
 from collections.abc import Callable
 
+from ...network.delivered import LinkDelay, link_delays
 from ...runtime.ray.driver.measured import quantile
 from ...runtime.ray.machine.alarm import Alarm
 from ...trial import Trial
@@ -28,6 +29,7 @@ class TrialNetwork:
         busy_later: the same for the time after the load.
         relays: how each relay fared.
         carried: the links that have carried anything.
+        delays: what they delivered.
     """
 
     def __init__(self, trial: Trial, layout: Layout, between: Between, alarm: Alarm, machines: Machines | None) -> None:
@@ -36,6 +38,7 @@ class TrialNetwork:
         self.busy_later: dict[str, int] = {}
         self.relays: tuple[RelayBias, ...] = ()
         self.carried: set[Pair] = set()
+        self.delays: dict[str, LinkDelay] = {}
         self._duration = trial.duration
         self._alarm = alarm
         self._private = machines if between.packets else None
@@ -89,8 +92,11 @@ class TrialNetwork:
         """Note what the whole trial has used."""
         reports, self.busy_later = await self._look()
         self.carried = {pair for each in reports.values() for pair in each.carried}
+        samples = [each.delays for each in reports.values()]
         if self.proxy is not None:
             self.carried |= self.proxy.carried
+            samples.append(self.proxy.tallies.samples())
+        self.delays = link_delays(samples)
         if (machines := self._private) is not None:
             self.relays = tuple(
                 RelayBias(
@@ -99,6 +105,7 @@ class TrialNetwork:
                     dropped=reports[node].dropped,
                     lateness_p99_s=quantile(report.lateness, 0.99),
                     silence_s=reports[node].silence / 1e9,
+                    tcp=report.tcp,
                 )
                 for node, report in self._after_load.items()
             )

@@ -75,6 +75,7 @@ def record_of(run: SystemRun, loads: Sequence[LoadReport]) -> RunRecord:
         },
         links_busy=run.network.busy,
         links_busy_later=run.network.busy_later,
+        link_delays=run.network.delays,
         server_links=run.between.kind,
         workers=run.workers,
         warnings=run.warnings,

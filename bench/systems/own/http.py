@@ -45,6 +45,18 @@ class HttpError(Exception):
         self.response = response
 
 
+class _Connection(HTTPConnection):
+    """Sends a request in one piece. Its base class sends the body separately, which a link would delay or lose anew."""
+
+    def request(self, *arguments: Any, **options: Any) -> None:
+        self._pieces: list[bytes] = []
+        super().request(*arguments, **options)
+        super().send(b"".join(self._pieces))
+
+    def send(self, data: Any) -> None:
+        self._pieces.append(data)
+
+
 class Client:
     """The way to one member. It serves one call at a time, and never repeats a request.
 
@@ -64,7 +76,7 @@ class Client:
         self.timeout_s = timeout_s
         self.connection: Any = None
         self._reach = reach
-        self._http = HTTPConnection(member.address, member.port)
+        self._http = _Connection(member.address, member.port)
         self._sent = False
 
     def get(self, path: str, **options: Any) -> Response:

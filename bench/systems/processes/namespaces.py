@@ -10,14 +10,16 @@ from __future__ import annotations
 
 import os
 import shutil
-import socket
-import struct
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
 from functools import cache
+from pathlib import Path
 
 from ...errors import HarnessError, UsageError
+from ...trial.harness import TcpSettings
 from .syscalls import call
+from .wire import Wire
 
 SUBNET = "10.77.0.0/24"
 DRIVER = "10.77.0.254"
@@ -33,10 +35,10 @@ WAYS = ((), ("--user", "--map-current-user", "--keep-caps"))
 
 _MAC = "02:00:00:00:00:01"
 """Of all interfaces, which use no ARP, so that a frame can be passed on unchanged."""
-_BUFFER = 4 << 20
+_BUFFERS = {"tcp_rmem": "4096 131072 6291456", "tcp_wmem": "4096 16384 4194304"}
+"""The least, first and most bytes of a connection's buffers. A new namespace would inherit those of the machine."""
 
-# From linux/sched.h, linux/if_ether.h, linux/socket.h and linux/if_packet.h.
-_NEW_NETWORK, _IPV4, _SOL_PACKET, _STATISTICS, _VNET_HEADER = 0x40000000, 0x0800, 263, 6, 15
+_NEW_NETWORK = 0x40000000  # from linux/sched.h
 
 
 def address_of(number: int) -> str:
@@ -94,8 +96,8 @@ class Namespace:
 
     Attributes:
         descriptor: holds it.
-        wire: receives the frames that are sent in it, and sends frames into it. Each has a ``virtio_net_hdr`` in front,
-            so that the kernel neither computes checksums nor cuts a long TCP packet into segments.
+        wire: receives the frames that are sent in it, and sends frames into it.
+        tcp: the settings that its connections have.
     """
 
     def __init__(self, address: str, *, segments: bool) -> None:
@@ -120,15 +122,31 @@ class Namespace:
             "link set wire up",
         )
         self.descriptor = os.open("/proc/thread-self/ns/net", os.O_RDONLY)
-        self.wire = socket.socket(socket.AF_PACKET, socket.SOCK_RAW | socket.SOCK_NONBLOCK, 0)
-        self.wire.setsockopt(_SOL_PACKET, _VNET_HEADER, 1)
-        for direction in (socket.SO_RCVBUF, socket.SO_SNDBUF):
-            self.wire.setsockopt(socket.SOL_SOCKET, direction, _BUFFER)
-        self.wire.bind(("wire", _IPV4))
+        self.wire = Wire("wire", MTU if segments else 2**16)
+        self.tcp = TcpSettings(
+            congestion_control=_pin_congestion_control(address),
+            receive_buffer=_pin_buffer("tcp_rmem"),
+            send_buffer=_pin_buffer("tcp_wmem"),
+        )
 
-    def overflowed(self) -> int:
-        """The packets that found the wire's buffer full since the last call."""
-        return int(struct.unpack("II", self.wire.getsockopt(_SOL_PACKET, _STATISTICS, 8))[1])
+
+def _pin_congestion_control(address: str) -> str:
+    """Set it on the route, because a namespace's sysctl admits only those that the machine allows to everybody."""
+    route = f"route replace {SUBNET} dev eth0 src {address} congctl"
+    try:
+        _ip(f"{route} cubic")
+    except OSError:
+        _ip(f"{route} reno")  # every kernel has it
+        return "reno"
+    return "cubic"
+
+
+def _pin_buffer(name: str) -> int:
+    """Set one of the buffers in the namespace of the calling thread, and return its most bytes."""
+    setting = Path("/proc/sys/net/ipv4", name)
+    with suppress(OSError):  # a container may have mounted it read-only
+        setting.write_text(_BUFFERS[name])
+    return int(setting.read_text().split()[-1])
 
 
 def _ip(*lines: str) -> None:

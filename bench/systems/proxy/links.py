@@ -3,9 +3,9 @@
 A member advertises the proxy's port in place of its own. The proxy knows which member connects by the process that owns
 the other end. A client has ports of its own, one for each member that it asks.
 
-TCP delivers everything, in order. So what is lost is sent again, after :data:`RESEND_S` and then after twice as long
-each time, and what follows it waits. While a link is cut its bytes wait until it is healed, and so do connections of
-clients. Those of members are accepted and lead nowhere, until the link is healed or one side gives up.
+TCP delivers everything, in order, so a loss becomes a delay (:mod:`bench.network.reliable`). While a link is cut its
+bytes wait until it is healed, and so do connections of clients. Those of members are accepted and lead nowhere, until
+the link is healed or one side gives up.
 """
 
 from __future__ import annotations
@@ -18,7 +18,9 @@ from functools import partial
 from random import Random
 from types import MappingProxyType
 
+from ...network.delivered import Tallies
 from ...network.latency import Latency
+from ...network.reliable import Stream
 from ...network.replay import Replays
 from ...network.spec import Network
 from ...runtime.ray.links.inject import Injector
@@ -31,7 +33,7 @@ HOST = "127.0.0.1"
 MOST = 4 * 2**20
 """Bytes that wait in one direction of a connection before its sender is paused."""
 RESEND_S = 0.2
-"""Seconds after which lost bytes are sent again for the first time."""
+"""Seconds after which a lost attempt to connect is repeated."""
 
 Pair = tuple[str, str]
 HEALTHY: Mapping[Pair, LinkTrouble] = MappingProxyType({})
@@ -44,6 +46,7 @@ class Links:
     Attributes:
         cut: directed links (source, destination) on which nothing arrives; change it by :meth:`impose`.
         carried: those that have been given bytes or packets to carry.
+        tallies: the delays that their connections were given.
     """
 
     def __init__(
@@ -52,6 +55,8 @@ class Links:
         """``latency``: one way, of all links or of each. ``network``: what else there is: losses, bandwidth, traces."""
         self.cut: frozenset[Pair] = frozenset()
         self.carried: set[Pair] = set()
+        self.tallies = Tallies()
+        self._clients: set[str] = set()
         self._alarm = alarm
         self._latency = latency
         self._seed = seed
@@ -136,6 +141,7 @@ class Links:
         Raises:
             OSError: the member does not listen.
         """
+        self._clients.add(client)
         await self._cross((client, member))
         try:
             _, side = await asyncio.get_running_loop().create_connection(Side, *where)
@@ -171,7 +177,8 @@ class Links:
         if pair not in self._links:
             latency = self._latency(pair) if callable(self._latency) else self._latency
             rng = Random(f"{self._seed}/links/{'/'.join(pair)}")
-            link = self._links[pair] = Injector(latency, self._network, rng, self._replays.of(latency))
+            tally = self.tallies.of(between_servers=self._clients.isdisjoint(pair)) if all(pair) else None
+            link = self._links[pair] = Injector(latency, self._network, rng, self._replays.of(latency), tally)
             link.settle(self._troubles.get(pair))
         return self._links[pair]
 
@@ -227,9 +234,8 @@ class Flow:
         self._unused = True
         self._sent = 0  # how many of them are under way
         self._attempt = 0  # a cut ends it, and what is under way with it
-        self._last = 0  # when the last one under way arrives
-        self._losses = 0  # of the next one
-        self._held: object | None = None  # until when nothing is sent, as that was lost
+        self._loss = self._link.path.loss
+        self._stream: Stream[int] = Stream(self._link.path, links.at, self._streamed)
 
     def send(self, data: bytes) -> None:
         """Send bytes, or with none the end, which arrive after those sent before."""
@@ -251,35 +257,28 @@ class Flow:
 
     def settle(self) -> None:
         """Adapt to what the link is like from now on."""
-        self._losses, self._held = 0, None
-        if self.pair in self.links.cut:
+        before, self._loss = self._loss, self._link.path.loss
+        # When a fault ends, waiting bytes go at once, however far their timeout has grown.
+        if self._cut or (self._stream.stalled and self._loss < before):
             self._sent = 0
             self._attempt += 1
-        else:
-            self._go()
+            self._stream.reset()
+            self._stream = Stream(self._link.path, self.links.at, self._streamed)
+        self._go()
+
+    @property
+    def _cut(self) -> bool:
+        return self._link.path.cut or self.pair in self.links.cut
 
     def _go(self) -> None:
-        """Send what waits, up to the first that is lost."""
-        while self._sent < len(self._chunks) and self._held is None and self.pair not in self.links.cut:
-            now = monotonic_ns()
-            if arrivals := self._link.arrivals(now, len(self._chunks[self._sent])):
-                self._sent += 1
-                self._losses = 0
-                self._last = max(self._last, arrivals[0])
-                self.links.at(self._last, partial(self._arrive, self._attempt))
-            else:
-                self._held = timer = object()
-                self.links.at(now + (round(RESEND_S * 1e9) << self._losses), partial(self._again, timer))
-                self._losses += 1
+        """Send what waits."""
+        while self._sent < len(self._chunks) and not self._cut:
+            self._stream.send(self._link.queued(monotonic_ns(), len(self._chunks[self._sent])), self._attempt)
+            self._sent += 1
 
-    def _again(self, timer: object) -> None:
-        if self._held is timer:
-            self._held = None
-            # What has piled up goes as one segment. One by one, each loss would hold up the rest again, and a link with
-            # 3% loss could carry only 170 messages per second.
-            waiting = [self._chunks.pop() for _ in range(len(self._chunks) - self._sent)][::-1]
-            self._chunks += [each for each in (b"".join(waiting),) if each] + [b""] * (b"" in waiting)
-            self._go()
+    def _streamed(self, when: int | None, attempt: int) -> None:
+        if when is not None:
+            self.links.at(when, partial(self._arrive, attempt))
 
     def _arrive(self, attempt: int) -> None:
         """The oldest bytes under way have arrived, unless they were cut off."""

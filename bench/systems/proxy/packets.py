@@ -19,7 +19,9 @@ from typing import NamedTuple
 import msgspec
 
 from ...errors import HarnessError
+from ...network.delivered import Samples
 from ...network.latency import Latency
+from ...network.ordering import Order
 from ...network.spec import Network
 from ...runtime.ray.links.codec import PLAIN, Hello
 from ...runtime.ray.links.inject import Injector
@@ -29,7 +31,9 @@ from ...runtime.ray.machine.alarm import Alarm
 from ...runtime.ray.machine.hostclock import clock_id, monotonic_ns
 from ...runtime.ray.machine.listen import PORTS
 from ...runtime.ray.orders import Address, LinkTrouble
-from ..processes.namespaces import Namespace
+from ...trial.harness import TcpSettings
+from ..processes.namespaces import MTU, Namespace
+from ..processes.wire import IP_AT
 from .links import Links, Pair
 from .pulse import Pulse
 
@@ -40,12 +44,14 @@ BATCH = 64
 CONNECT_S = 15.0
 BEAT = 50_000_000
 """ns between the empty frames by which relays notice that the way between them has stalled."""
+QUEUE_S, LEAST_QUEUE = 0.1, 4 * MTU
+"""A link with a bandwidth queues what it can send in so many seconds, and at least so many bytes. TCP fills any queue,
+and every other packet then waits behind it."""
+FORGET = 10_000_000_000
+"""ns after its last packet from which on a TCP connection may be forgotten."""
 
-_IP = 10 + 14
-"""Where the IP header begins: after ``virtio_net_hdr`` and Ethernet's."""
-_PROTOCOL = _IP + 9
-_DESTINATION = slice(_IP + 16, _IP + 20)
-_LONGEST = _IP + 2**16
+_PROTOCOL = IP_AT + 9
+_DESTINATION = slice(IP_AT + 16, IP_AT + 20)
 
 _encode = msgspec.msgpack.Encoder().encode
 _decode = msgspec.msgpack.Decoder(list[tuple[str, str, bytes]]).decode
@@ -87,6 +93,8 @@ class Report(NamedTuple):
         busy: see :meth:`.links.Links.busy`.
         carried: the links between members on which a packet has arrived here.
         talked: the members that have sent data to another, or were sent some.
+        delays: of the packets of TCP connections.
+        tcp: the settings of its namespaces.
     """
 
     cpu_s: float
@@ -96,10 +104,12 @@ class Report(NamedTuple):
     busy: Counter[str]
     carried: set[Pair]
     talked: set[str]
+    delays: dict[str, Samples]
+    tcp: TcpSettings | None
 
 
 def _payload_at(frame: bytes) -> int:
-    return _IP + 4 * (frame[_IP] & 15)
+    return IP_AT + 4 * (frame[IP_AT] & 15)
 
 
 def _has_data(frame: bytes) -> bool:
@@ -130,7 +140,8 @@ class Relay:
         self._namespaces = {name: Namespace(plan.addresses[name], segments=plan.segments) for name in plan.here}
         self._wires = {name: each.wire for name, each in self._namespaces.items()}
         self._talking: set[Pair] = set()
-        self._last_arrival: dict[tuple[Pair, bytes], int] = {}  # of each TCP connection that has packets under way
+        self._orders: dict[tuple[Pair, bytes], Order] = {}  # of each TCP connection, by its ports
+        self._queue = max(LEAST_QUEUE, round(QUEUE_S * plan.network.bandwidth)) if plan.network.bandwidth else 0
         self._dropped = 0
         self._heard: dict[str, int] = {}  # when each other relay was last heard
         self._silence = 0
@@ -139,7 +150,8 @@ class Relay:
         self._pulse = Pulse(self._alarm)
         self._links = Links(self._alarm, plan.latencies.__getitem__, plan.seed, plan.network)
         for name, wire in self._wires.items():
-            loop.add_reader(wire.fileno(), self._receive, name)
+            loop.add_reader(wire.socket.fileno(), self._receive, name)
+        self._forget_connections()
 
     # --- orders ------------------------------------------------------------------------------------------------------
 
@@ -195,20 +207,30 @@ class Relay:
         self._count_overflows()
         links, talked = self._links, {member for pair in self._talking for member in pair}
         silence = max([self._silence, *(monotonic_ns() - at - BEAT for at in self._heard.values())])
-        lateness = self._pulse.lateness
-        return Report(time.process_time(), lateness, silence, self._dropped, links.busy(), links.carried, talked)
+        settings = (msgspec.structs.replace(each.tcp, queue_bytes=self._queue) for each in self._namespaces.values())
+        return Report(
+            cpu_s=time.process_time(),
+            lateness=self._pulse.lateness,
+            silence=silence,
+            dropped=self._dropped,
+            busy=links.busy(),
+            carried=links.carried,
+            talked=talked,
+            delays=links.tallies.samples(),
+            tcp=next(settings, None),
+        )
 
     def _count_overflows(self) -> None:
-        self._dropped += sum(each.overflowed() for each in self._namespaces.values())
+        self._dropped += sum(each.overflowed() for each in self._wires.values())
 
     # --- packets -----------------------------------------------------------------------------------------------------
 
     def _receive(self, source: str) -> None:
-        receive, now = self._wires[source].recv, monotonic_ns()
+        receive, now = self._wires[source].receive, monotonic_ns()
         leaving: defaultdict[Outbound, list[tuple[str, str, bytes]]] = defaultdict(list)
         for _ in range(BATCH):
             try:
-                frame = receive(_LONGEST)
+                frame = receive()
             except OSError:
                 break
             destination = self._names.get(frame[_DESTINATION], "")
@@ -232,34 +254,40 @@ class Relay:
         link = self._links.link(pair)
         if link.plain and not link.held:
             self._deliver(destination, frame)
-        else:
-            for arrival in link.arrivals(sent, len(frame) - _IP):
+        elif not self._queue or link.backlog(sent) < self._queue:
+            for arrival in link.arrivals(sent, len(frame) - IP_AT, self._order_of(link, pair, frame)):
                 self._hold(link, pair, frame, arrival)
+
+    def _order_of(self, link: Injector, pair: Pair, frame: bytes) -> Order | None:
+        """None for a datagram. TCP would take packets that jitter has reordered for lost ones."""
+        if frame[_PROTOCOL] != socket.IPPROTO_TCP:
+            return None
+        ports = _payload_at(frame)
+        connection = pair, frame[ports : ports + 4]
+        if connection not in self._orders:
+            self._orders[connection] = Order(link.path)
+        return self._orders[connection]
+
+    def _forget_connections(self) -> None:
+        now = monotonic_ns()
+        self._orders = {connection: order for connection, order in self._orders.items() if order.last > now - FORGET}
+        self._alarm.at(now + FORGET, self._forget_connections)
 
     def _hold(self, link: Injector, pair: Pair, frame: bytes, arrival: int) -> None:
         if link.held > BUFFER_LIMIT:
             self._dropped += 1
             return
         link.held += len(frame)
-        connection = None
-        if frame[_PROTOCOL] == socket.IPPROTO_TCP:  # TCP would take packets that jitter has reordered for lost ones
-            ports = _payload_at(frame)
-            connection = pair, frame[ports : ports + 4]
-            arrival = self._last_arrival[connection] = max(arrival, self._last_arrival.get(connection, 0))
-        self._alarm.at(arrival, self._release, link, pair, frame, connection, arrival)
+        self._alarm.at(arrival, self._release, link, pair, frame)
 
-    def _release(
-        self, link: Injector, pair: Pair, frame: bytes, connection: tuple[Pair, bytes] | None, arrival: int
-    ) -> None:
+    def _release(self, link: Injector, pair: Pair, frame: bytes) -> None:
         link.held -= len(frame)
-        if connection is not None and self._last_arrival.get(connection) == arrival:
-            del self._last_arrival[connection]
         if pair not in self._links.cut:  # a cut also takes what is under way
             self._deliver(pair[1], frame)
 
     def _deliver(self, destination: str, frame: bytes) -> None:
         try:
-            self._wires[destination].send(frame)
+            self._wires[destination].socket.send(frame)
         except OSError:
             self._dropped += 1
 

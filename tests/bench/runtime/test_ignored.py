@@ -35,7 +35,7 @@ OPTIONS: dict[str, dict[str, Any]] = {
             "nodes": 5, "clients": 2, "threads": 2, "duration": 3, "warmup": "100ms", "liveness": 3, "rate": 7,
             "workload": "ycsb-a", "mix": "read=0.5,write=0.5", "keys": 3, "distribution": "hotspot", "zipf": 1.1,
             "value_bytes": 64, "network": "ec2-2013", "latency": "1ms", "client_latency": "1ms",
-            "trace_order": "random",
+            "trace_order": "random", "reliable": True,
             "loss": 0.1, "duplication": 0.1, "fifo": True, "bandwidth": 1e6, "fault": "crash n1 at 1s", "seed": 2,
             "faults": "crash", "nemesis": "pause", "param": "request_timeout_s=2", "mutant": "double-vote",
             "clock_offset": "1ms", "clock_drift_ppm": 1, "invariants": False, "codec": True, "actor_nodes": 2,

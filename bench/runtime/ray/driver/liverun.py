@@ -22,6 +22,7 @@ from ....faults.spec import Partition
 from ....faults.targets import HOST, largest_minority, zones_of
 from ....history import History, spans
 from ....history.emitted import Emitted
+from ....network.delivered import link_delays
 from ....network.replay import Replays
 from ....trial import ALONE_UP_TO, Trial
 from ....trial.harness import GENERATOR_BUSY, GENERATOR_LATE
@@ -372,6 +373,7 @@ class LiveRun:
             events=sum(node.turns for node in nodes.values()),
             links_busy={link: busy for report in reports.values() for link, busy in report.links_busy.items()},
             links_busy_later={link: busy for each in reports.values() for link, busy in each.links_busy_later.items()},
+            link_delays=link_delays(report.delays for report in reports.values()),
             costs=node_costs(servers, acknowledged(history, load_end), load_end),
             bias=msgspec.structs.replace(bias_of(load, reports, load_end), generator_cpus=generator_cpus),
             clock=clock_report(list(supervisor.placements.values()), supervisor.clocks, supervisor.recorders, load_end),

@@ -64,7 +64,8 @@ class Troubles:
         return LinkTrouble(
             cut=bool(self.cuts.get(pair)),
             cut_by=tuple(self.cuts.get(pair, ())),
-            loss=max((*(each.loss for each in lossy), *self.omitted.get(pair, ())), default=0.0),
+            loss=max((each.loss for each in lossy), default=0.0),
+            omitted=max(self.omitted.get(pair, ()), default=0.0),
             duplication=max((each.duplication for each in lossy), default=0.0),
             extra=tuple(self.extra.get(pair, ())),
         )

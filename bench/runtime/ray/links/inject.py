@@ -10,7 +10,9 @@ from __future__ import annotations
 from collections.abc import Callable
 from random import Random
 
+from ....network.delivered import Tally
 from ....network.latency import Constant, Latency, loss_of, sampler
+from ....network.ordering import Order, Path
 from ....network.replay import Replay
 from ....network.spec import Network
 from ..orders import LinkTrouble
@@ -31,6 +33,7 @@ class Injector:
         dropped: number of messages lost here.
         held: bytes of the messages under way, approximately.
         once: whether no message is duplicated here, whatever the network and the faults say.
+        path: the same link, for connections that keep their order.
     """
 
     __slots__ = (
@@ -44,17 +47,22 @@ class Injector:
         "_last",
         "_loss",
         "_network",
+        "_omitted",
         "_replay",
         "_rng",
+        "_slowed_by",
         "_usual_loss",
         "busy",
         "dropped",
         "held",
         "once",
+        "path",
         "plain",
     )
 
-    def __init__(self, latency: Latency, network: Network, rng: Random, replay: Replay | None = None) -> None:
+    def __init__(
+        self, latency: Latency, network: Network, rng: Random, replay: Replay | None = None, tally: Tally | None = None
+    ) -> None:
         self._network = network
         self._replay = replay
         self._usual_loss = max(network.loss, loss_of(latency))
@@ -62,6 +70,7 @@ class Injector:
         self._constant = latency.delay if isinstance(latency, Constant) else -1
         self._draw = sampler(latency, rng)
         self._extra: list[Callable[[], int]] = []
+        self._slowed_by: tuple[Latency, ...] = ()
         self._fifo = network.fifo
         self._last = 0
         self._free_at = 0
@@ -69,6 +78,7 @@ class Injector:
         self.dropped = 0
         self.held = 0
         self.once = False
+        self.path = Path(latency, rng, replay, tally or Tally())
         self.settle(None)
 
     def settle(self, trouble: LinkTrouble | None) -> None:
@@ -77,13 +87,20 @@ class Injector:
         self._cut = trouble is not None and trouble.cut
         self._loss = max(self._usual_loss, trouble.loss) if trouble else self._usual_loss
         self._duplication = max(network.duplication, trouble.duplication) if trouble else network.duplication
-        self._extra = [sampler(each, self._rng) for each in trouble.extra] if trouble else []
+        if (slowed_by := trouble.extra if trouble else ()) != self._slowed_by:
+            self._slowed_by, self._extra = slowed_by, [sampler(each, self._rng) for each in slowed_by]
+        self.path.settle(self._extra, self._loss, cut=self._cut)
+        self._omitted = trouble.omitted if trouble else 0.0
+        self._loss = max(self._loss, self._omitted)
         self.plain = not (
             self._cut or self._loss or self._duplication or self._extra or self._constant != 0 or network.bandwidth
         )
 
-    def arrivals(self, sent: int, size: int) -> tuple[int, ...]:
-        """When copies of a message of ``size`` bytes, sent at ``sent``, are to arrive: none, one or two times, ns."""
+    def arrivals(self, sent: int, size: int, order: Order | None = None) -> tuple[int, ...]:
+        """When copies of a message of ``size`` bytes, sent at ``sent``, are to arrive: none, one or two times, ns.
+
+        ``order``: that of its connection, if it must not overtake.
+        """
         if self._cut or (self._loss and self._rng.random() < self._loss):
             self.dropped += 1
             return ()
@@ -91,13 +108,28 @@ class Injector:
             self.dropped += 1
             return ()
         if self._network.bandwidth:
-            takes = int(size * 1e9 / self._network.bandwidth)
-            self.busy += takes
-            sent = self._free_at = max(sent, self._free_at) + takes
-        first = self._arrive(sent)
+            sent = self.queued(sent, size)
+        first = self._arrive(sent) if order is None else order.arrival(sent)
         if self._duplication and not self.once and self._rng.random() < self._duplication:
-            return first, self._arrive(sent)
+            return first, self._arrive(sent) if order is None else order.arrival(sent)
         return (first,)
+
+    def refuses(self) -> bool:
+        """Whether the next message is lost even on a reliable link: by a cut or an omission."""
+        return self.path.cut or (self._omitted > 0 and self._rng.random() < self._omitted)
+
+    def queued(self, sent: int, size: int) -> int:
+        """When a message has left the link, which sends one after the other at the network's bandwidth."""
+        if not self._network.bandwidth:
+            return sent
+        takes = int(size * 1e9 / self._network.bandwidth)
+        self.busy += takes
+        self._free_at = max(sent, self._free_at) + takes
+        return self._free_at
+
+    def backlog(self, now: int) -> float:
+        """The bytes that wait for the network's bandwidth."""
+        return max(0, self._free_at - now) * self._network.bandwidth / 1e9
 
     def _arrive(self, sent: int) -> int:
         if self._replay is not None:
@@ -107,5 +139,7 @@ class Injector:
         for extra in self._extra:
             at += extra()
         if self._fifo:
-            at = self._last = max(at, self._last)
+            self._last = max(at, self._last)
+            self.path.tally.note(at - sent, self._last - sent)
+            return self._last
         return at

@@ -385,6 +385,7 @@ class Host:
                 machine=(self._sensor or Sensor()).report(self._machine, self._ip, Path(stage.plan.folder)),
                 links_busy=stage.wires.load_busy,
                 links_busy_later=dict(stage.wires.busy() - stage.wires.busy_at_load_end),
+                delays=stage.wires.tallies.samples(),
                 recording=stage.wires.tap.cost,
                 messages=stage.wires.tap.recorded(),
             )

@@ -14,6 +14,8 @@ from typing import Any
 
 from protocols.node import Node
 
+from ....network.delivered import Tallies
+from ....network.reliable import Stream
 from ....network.replay import Replays
 from ....network.spec import latency_between
 from ....trial.programs import is_program
@@ -125,6 +127,9 @@ class Wires:
             if serves or name in self._servers  # clients do not talk to each other
         }
         self._injectors: dict[tuple[int, int], Injector] = {}
+        self._streams: dict[tuple[int, int], Stream[tuple[Any, ...]]] = {}
+        self._reliable = bool(plan.trial.network.reliable)
+        self.tallies = Tallies()
         self._replays = Replays(plan.trial.network, plan.trial.seed)
         self.load_busy: dict[str, int] = {}  # what the load added to busy(), once it has ended
         self.busy_at_load_end: Counter[str] = Counter()
@@ -159,7 +164,11 @@ class Wires:
         to_client = not (source in self._servers and target in self._servers)
         latency = latency_between(trial.network, here, there, to_client)
         rng = Random(f"{trial.seed}/link/{source}/{target}")
-        injector = self._injectors[here, there] = Injector(latency, trial.network, rng, self._replays.of(latency))
+        tally = self.tallies.of(between_servers=not to_client)
+        injector = Injector(latency, trial.network, rng, self._replays.of(latency), tally)
+        self._injectors[here, there] = injector
+        if self._reliable:
+            self._streams[here, there] = Stream(injector.path, self._alarm.at, self._streamed)
         injector.once = to_client and is_program(trial.protocol)  # programs rely on that, and TCP would see to it
         injector.settle(self._trouble(source, target))
         return injector
@@ -199,7 +208,9 @@ class Wires:
         for (here, there), injector in self._injectors.items():
             injector.settle(self._trouble(self._names[here], self._names[there]))
         troubled = any(not self._nodes.keys().isdisjoint(targets) for targets in conditions.links.values())
-        self._inject = troubled or not is_plain(self._plan.trial.network)
+        # What a fault has held up on a reliable link must not be overtaken after it.
+        held = self._reliable and any(injector.held for injector in self._injectors.values())
+        self._inject = troubled or held or not is_plain(self._plan.trial.network)
 
     def _set_ways(self) -> None:
         ways: dict[str, Way] = {
@@ -270,9 +281,12 @@ class Wires:
         injector = self._injectors.get((source, node.number)) or self._add_injector(source, node.number)
         name = self._names[source]
         kind = SEALED if type(message) is Sealed else MESSAGE
-        if injector.plain:
+        if injector.plain and not (self._reliable and injector.held):
             self._arrive(node, kind, name, message)
             return 1
+        if self._reliable:
+            self._send_reliably(injector, node, source, kind, message, sent)
+            return 0
         arrivals = injector.arrivals(sent, size_received(message) if self._bandwidth else 0)
         if not arrivals:
             self._drop(node, name, node.name)
@@ -285,14 +299,39 @@ class Wires:
                 self._arrive(node, kind, name, message)
                 at_once += 1
             elif when > now and injector.held > BUFFER_LIMIT:
-                node.counters[DROPPED] += 1
-                node.counters[OVERFLOWED] += 1
-                self._note_loss(node, source, message)
+                self._overflow(node, source, message)
             else:
                 size = size_received(message)
                 injector.held += size
                 self._alarm.at(when, self._delayed, injector, size, node, kind, name, message, node.life)
         return at_once
+
+    def _overflow(self, node: LocalNode, source: int, message: Any) -> None:
+        node.counters[DROPPED] += 1
+        node.counters[OVERFLOWED] += 1
+        self._note_loss(node, source, message)
+
+    def _send_reliably(self, link: Injector, node: LocalNode, source: int, kind: int, message: Any, sent: int) -> None:
+        name, size = self._names[source], size_received(message)
+        if link.refuses():
+            self._drop(node, name, node.name)
+            self._note_loss(node, source, message)
+        elif link.held > BUFFER_LIMIT:
+            self._overflow(node, source, message)
+        else:
+            link.held += size
+            delayed = link, size, node, kind, name, message, node.life
+            self._streams[source, node.number].send(link.queued(sent, size), delayed)
+
+    def _streamed(self, when: int | None, delayed: tuple[Any, ...]) -> None:
+        """``delayed``: the arguments of :meth:`_delayed`."""
+        if when is not None:
+            self._alarm.at(when, self._delayed, *delayed)
+            return
+        injector, size, node, _, name, message, _ = delayed
+        injector.held -= size
+        self._drop(node, name, node.name)
+        self._note_loss(node, self._numbers[name], message)
 
     def _delayed(
         self, injector: Injector, size: int, node: LocalNode, kind: int, name: str, message: Any, life: int
@@ -346,6 +385,8 @@ class Wires:
 
     def _disconnected(self, peer: str) -> None:
         for node in self._nodes.values():
+            if stream := self._streams.get((self._numbers[peer], node.number)):
+                stream.reset()
             if peer in self._routes and peer != node.name and not self._cut(peer, node.name):
                 self._arrive(node, DISCONNECT, peer, None)
 

@@ -13,6 +13,7 @@ from typing import Any, ClassVar
 import msgspec
 import pytest
 
+from bench.network import Network
 from bench.network.latency import Constant
 from bench.runtime.ray.links.link import Inbound
 from bench.runtime.ray.machine.alarm import Alarm
@@ -116,10 +117,10 @@ class Pair:
         self.servers: dict[str, asyncio.Server] = {}
         self.addresses: list[Address] = []
 
-    async def open(self) -> None:
+    async def open(self, *, reliable: bool = False) -> None:
         for host, nodes in (("h1", ("n1", "n3")), ("h2", ("n2",))):
             plan = Plan(
-                trial=Trial(protocol="toy", runtime="ray"),
+                trial=Trial(protocol="toy", runtime="ray", network=Network(reliable=reliable)),
                 token=b"token",
                 host=host,
                 life=1,
@@ -170,11 +171,11 @@ class Pair:
 
 
 @asynccontextmanager
-async def pair(folder: Path, *, early: bool = False) -> AsyncIterator[Pair]:
+async def pair(folder: Path, *, early: bool = False, reliable: bool = False) -> AsyncIterator[Pair]:
     alarm = Alarm(asyncio.get_running_loop())
     both = Pair(folder, alarm, early)
     try:
-        await both.open()
+        await both.open(reliable=reliable)
         yield both
     finally:
         both.close()

@@ -28,15 +28,24 @@ import socket, sys
 made = socket.socket(type=int(sys.argv[1]))
 socket.send_fds(socket.socket(fileno=0), [b"."], [made.fileno()])
 """
+SMALL_BUFFERS = """
+import socket
+granted = socket.socket.setsockopt
+def capped(self, level, name, value):
+    limited = level == socket.SOL_SOCKET and name in (socket.SO_RCVBUF, socket.SO_SNDBUF)
+    granted(self, level, name, min(value, 212992) if limited else value)
+socket.socket.setsockopt = capped
+"""
+"""As ``sitecustomize``, it gives a process the buffers that Ubuntu's ``net.core.rmem_max`` and ``wmem_max`` allow."""
 
 
 class PrivateNetwork:
-    def __init__(self, stack: ExitStack, latency: Latency, segments: bool) -> None:
+    def __init__(self, stack: ExitStack, latency: Latency, segments: bool, bandwidth: float) -> None:
         self._stack = stack
         latencies = dict.fromkeys(permutations(MEMBERS, 2), latency)
         self.relays: dict[str, RelayProcess] = {}
         for name, here in MACHINES.items():
-            plan = Plan(TOKEN, name, "127.0.0.1", here, ADDRESSES, latencies, Network(), 1, segments)
+            plan = Plan(TOKEN, name, "127.0.0.1", here, ADDRESSES, latencies, Network(bandwidth=bandwidth), 1, segments)
             self.relays[name] = stack.enter_context(closing(RelayProcess(plan)))
         self.entrances = {name: words for each in self.relays.values() for name, words in each.entrances.items()}
         for relay in self.relays.values():
@@ -73,6 +82,8 @@ class PrivateNetwork:
 
 
 @contextmanager
-def private_network(latency: Latency = NO_DELAY, *, segments: bool = False) -> Iterator[PrivateNetwork]:
+def private_network(
+    latency: Latency = NO_DELAY, *, segments: bool = False, bandwidth: float = 0.0
+) -> Iterator[PrivateNetwork]:
     with ExitStack() as stack:
-        yield PrivateNetwork(stack, latency, segments)
+        yield PrivateNetwork(stack, latency, segments, bandwidth)

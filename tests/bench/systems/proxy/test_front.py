@@ -186,6 +186,25 @@ def test_a_lossy_link_keeps_up_with_many_small_messages() -> None:
     play(scene)
 
 
+def test_the_next_bytes_repair_a_loss_without_the_timeout(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("bench.network.reliable.LEAST_TIMEOUT", 100_000 * MS)
+
+    async def scene(stage: Stage) -> None:
+        await stage.start()
+        talk = await stage.connect("c1")
+        assert await said(talk, b"first") == b"first"
+        stage.links.impose((), {("c1", "n1"): LinkTrouble(loss=0.5)})
+        stage.links.link(("c1", "n1")).path.random = iter([0.0, 1.0, 1.0, 1.0]).__next__
+        (flow,) = (each for each in stage.links._flows if each.pair == ("c1", "n1"))
+        flow.send(b"lost")
+        flow.send(b"next")
+        assert await asyncio.wait_for(talk[0].readexactly(8), 30) == b"lostnext"
+        samples = stage.links.tallies.samples()
+        assert set(samples["clients"][1::3]) == {MS} and not samples["servers"]
+
+    play(scene, MS)
+
+
 def test_what_is_lost_is_sent_again() -> None:
     async def scene(stage: Stage) -> None:
         await stage.start()

@@ -11,7 +11,7 @@ import subprocess
 import time
 from collections.abc import Iterator
 from concurrent.futures import Future, ThreadPoolExecutor
-from contextlib import closing
+from contextlib import closing, contextmanager
 from pathlib import Path
 from typing import Any
 
@@ -21,6 +21,7 @@ from bench import make_trial
 from bench.errors import HarnessError, UsageError
 from bench.history import OK
 from bench.history.operations import MISSING
+from bench.network.delivered import link_delays
 from bench.network.latency import Constant, Uniform
 from bench.run import run_trial
 from bench.runtime.ray.links.codec import ACCEPTED, Hello, hello_frame
@@ -33,7 +34,7 @@ from bench.systems.processes.namespaces import MTU
 from bench.systems.proxy.packets import BEAT, CLIENTS
 from bench.trial import Trial
 
-from .private import ADDRESSES, PORT, TOKEN, WAIT_S, PrivateNetwork, private_network
+from .private import ADDRESSES, PORT, SMALL_BUFFERS, TOKEN, WAIT_S, PrivateNetwork, private_network
 
 MS = 1_000_000
 RETRANSMISSIONS_AT = 100
@@ -136,6 +137,62 @@ def test_jitter_reorders_datagrams_but_no_tcp_connection(allowed: None) -> None:
         counters = subprocess.check_output([*network.entrances["n2"], "grep", "^TcpExt", "/proc/net/netstat"])
         names, values = counters.splitlines()
         assert dict(zip(names.split(), values.split(), strict=True))[b"TCPOFOQueue"] == b"0"
+        delay = link_delays([network.report("second").delays])["servers"]
+        assert delay.messages >= (1 << 20) / MTU and 0 < delay.p50_s < 0.01
+
+
+@pytest.mark.live
+def test_tcp_has_the_settings_that_are_recorded(network: PrivateNetwork) -> None:
+    recorded = network.report("first").tcp
+    available = Path("/proc/sys/net/ipv4/tcp_available_congestion_control").read_text().split()
+    assert recorded is not None and recorded.congestion_control == ("cubic" if "cubic" in available else "reno")
+    for end in network.stream("n1", "n2"):
+        used = end.getsockopt(socket.IPPROTO_TCP, socket.TCP_CONGESTION, 16)
+        assert used.rstrip(b"\0").decode() == recorded.congestion_control
+    if not os.statvfs("/proc/sys").f_flag & os.ST_RDONLY:
+        assert (recorded.receive_buffer, recorded.send_buffer) == (6 << 20, 4 << 20)
+
+
+@contextmanager
+def stopped(network: PrivateNetwork, relay: str) -> Iterator[None]:
+    """What is sent meanwhile reaches the relay as one burst."""
+    pid = network.relays[relay]._process.pid
+    os.kill(pid, signal.SIGSTOP)
+    os.waitid(os.P_PID, pid, os.WSTOPPED | os.WNOWAIT)
+    yield
+    os.kill(pid, signal.SIGCONT)
+
+
+@pytest.mark.live
+def test_a_narrow_link_drops_what_its_queue_cannot_hold(allowed: None) -> None:
+    """At 1 MB/s it holds 100 kB, so the 13th packet of 8 kB is the last that it takes."""
+    with private_network(segments=True, bandwidth=1e6) as network:
+        udp = Datagrams(network)
+        with stopped(network, "first"):
+            for _ in range(50):
+                udp.send("n1", "n2", bytes(8000 - 28))
+        udp.passed_on()
+        report = network.report("second")
+        assert report.busy["n1>n2"] == 13 * 8 * MS
+        assert report.tcp is not None and (report.tcp.queue_bytes, report.dropped) == (100_000, 0)
+
+
+@pytest.mark.live
+@pytest.mark.parametrize("segments", [False, True])
+def test_large_values_pass_where_the_machine_grants_only_small_buffers(
+    allowed: None, segments: bool, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    (tmp_path / "sitecustomize.py").write_text(SMALL_BUFFERS)
+    monkeypatch.syspath_prepend(tmp_path)
+    with private_network(segments=segments) as network:
+        assert "socket:" in Path(f"/proc/{network.relays['first']._process.pid}/maps").read_text(), "it has a ring"
+        udp = Datagrams(network)
+        with stopped(network, "first"):
+            for _ in range(400):
+                udp.send("n1", "n2", bytes(8000))
+        udp.passed_on()
+        transfer(*network.stream("n1", "n2"), 16 << 20)
+        assert network.report("first").dropped == 0
 
 
 @pytest.mark.live
