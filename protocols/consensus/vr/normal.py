@@ -134,9 +134,9 @@ class NormalOperation(Core):
             return
         self._heard(ctx)
         self._extend(ctx, message.after, message.entries)
-        if self.gaps.arrived(
-            ctx, source, self.view, message.after, len(message.entries), message.answers, self.log.last
-        ):
+        count = len(message.entries)
+        partly = self.gaps.arrived(ctx, source, self.view, message.after, count, message.answers, self.log.last)
+        if partly or 2 * len(self.early) > self.config.max_early:  # single repairs would come too late for the buffer
             self._fetch(ctx, source, self.view)
         self._learn_commit(ctx, message.commit)
         ctx.send(source, PrepareOk(self.view, self.log.last))

@@ -157,7 +157,8 @@ class Broadcast(Core):
 
     def _note(self, ctx: Context, after: int, count: int = 0, answers: int = 0) -> None:
         """Look for gaps before this part of the leader's history. One that no single message fills takes a transfer."""
-        if self.gaps.arrived(ctx, self.leader, self.current, after, count, answers, self.history.last):
+        partly = self.gaps.arrived(ctx, self.leader, self.current, after, count, answers, self.history.last)
+        if partly or 2 * len(self.early) > self.config.max_early:  # single repairs would come too late for the buffer
             self._fetch(ctx)
 
     @on_timer("gaps")

@@ -10,6 +10,7 @@ from protocols.consensus.clients import Redirect
 from protocols.consensus.epaxos import messages as epaxos
 from protocols.consensus.paxos import messages as paxos
 from protocols.consensus.pbft import messages as pbft
+from protocols.consensus.transfer import GetState
 from protocols.registry import load
 from protocols.requests import Write
 from tests.toys.rig import Rig
@@ -60,6 +61,14 @@ def test_an_epaxos_client_uses_the_replica_that_answers_first() -> None:
     rig = client("epaxos")
     rig.batch(("n2", epaxos.Pong(1)), ("n3", epaxos.Pong(1)))
     assert [to for number in (1, 2) for to, _ in rig.request(number, Write("k", b"v"))] == ["n2", "n2"]
+
+
+@pytest.mark.parametrize("protocol", ["vr", "zab"])
+def test_a_follower_starts_a_transfer_once_half_of_max_early_is_used(protocol: str) -> None:
+    group, leader = led(protocol, max_early=4)
+    proposals = [group.rigs[leader].receive("c1", write(number))[0] for number in range(4)]
+    answers = [group.rigs[to].receive(leader, proposal) for to, proposal in proposals[1:]]
+    assert [any(type(sent) is GetState for _, sent in each) for each in answers] == [False, False, True]
 
 
 @pytest.mark.parametrize("protocol", ["vr", "zab"])
