@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from heapq import heappop, heappush
 
 from .node import Context
@@ -13,11 +14,13 @@ class Deadlines:
     """Things by number, each due at some time of the monotonic clock; the node's timer ``timer`` rings for all.
 
     A thing that is forgotten stays in the heap until its time, so what comes due has to be looked up by whoever asks.
+    ``counts`` says of (due, number) whether it is still awaited, so that the timer need not ring for the others.
     """
 
-    __slots__ = ("_alarm", "_heap", "_timer")
+    __slots__ = ("_alarm", "_counts", "_heap", "_timer")
 
-    def __init__(self, timer: str) -> None:
+    def __init__(self, timer: str, counts: Callable[[int, int], bool] | None = None) -> None:
+        self._counts = counts
         self._timer = timer
         self._heap: list[tuple[int, int]] = []
         self._alarm = NEVER
@@ -34,6 +37,8 @@ class Deadlines:
         heap, found = self._heap, []
         while heap and heap[0][0] <= now:
             found.append(heappop(heap))
+        while heap and self._counts is not None and not self._counts(*heap[0]):
+            heappop(heap)
         self._alarm = NEVER
         if heap:
             self._alarm = heap[0][0]

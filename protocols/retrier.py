@@ -1,4 +1,4 @@
-"""Retries for a new protocol's client: backoff with jitter, one server after the other, and a deadline.
+"""Retries for a new protocol's client, by the policy that all clients share: backoff, failover and a deadline.
 
 :class:`Retrier` is a child that any node can host. :class:`RetryingClient` is a client that hosts one. The server has
 to recognise a request that comes again; :mod:`protocols.sessions` helps with that.
@@ -11,9 +11,11 @@ from typing import Any, ClassVar
 
 import msgspec
 
+from .caller import Call, Caller
 from .inward import Answered
-from .node import SECOND, Context, Durable, Info, Node, Outcome, on, on_event, on_timer
+from .node import Context, Durable, Info, Node, Outcome, on, on_event, on_timer
 from .parameters import Parameters, Seconds
+from .retry_policy import RetryPolicy
 from .sessions import Evicted, Stamps
 
 Make = Callable[[int, int], Any]
@@ -24,8 +26,8 @@ class RetrierConfig(Parameters, frozen=True, kw_only=True, forbid_unknown_fields
     """Parameters of a client that retries.
 
     Attributes:
-        retry_s: initial wait in seconds before an unanswered request is sent again. Doubles on each retry, and is
-            extended by up to half at random.
+        retry_s: initial wait in seconds before an unanswered request is sent again. Doubles while no answer comes, and
+            is then extended by up to half at random.
         retry_cap_s: the wait between retries stops doubling at this many seconds.
         operation_timeout_s: seconds after which the client gives up on an operation; its outcome is then unknown.
     """
@@ -43,54 +45,59 @@ class Transmit(msgspec.Struct, frozen=True):
     message: Any
 
 
-class _Call(msgspec.Struct):
-    operation: int
-    servers: tuple[str, ...]
-    message: Any
-    deadline: int
-    wait_s: float
-    tries: int = 0
+class _Call(Call):
+    """``rotation`` has the servers of a call that avoids none of them."""
+
+    rotation: tuple[str, ...] = ()
 
 
-class Retrier(Node):
+class Retrier(Caller[_Call]):
     """A child that emits :class:`Transmit` for each try of a call, and ``Answered`` exactly once at its end."""
 
     config: RetrierConfig
 
     def start(self, ctx: Context, durable: Durable) -> None:
         """Number calls from a random start, so that no answer to an earlier incarnation matches one."""
+        super().start(ctx, durable)
         self.number = ctx.rng.getrandbits(62)
         self.stamps = Stamps(ctx)
-        self.calls: dict[int, _Call] = {}
+        self.calls = self.open_calls
 
-    def call(self, ctx: Context, operation: int, servers: Sequence[str], make: Make) -> None:
-        """Send a message to these servers in turn, until :meth:`finish` is called or the time is up."""
+    def call(self, ctx: Context, operation: int, servers: Sequence[str], make: Make, *, avoid: bool = False) -> None:
+        """Send a message to these servers in turn, until :meth:`finish` is called or the time is up.
+
+        With ``avoid``, a server that has failed is skipped. It gets a copy of a request from time to time, and is used
+        again once it serves one. For that, pass every answer to :meth:`finish`, with its ``source``.
+        """
         self.number += 1
-        deadline = ctx.monotonic() + round(self.config.operation_timeout_s * SECOND)
-        message = make(self.number, self.stamps.next(ctx))
-        self.calls[self.number] = _Call(operation, tuple(servers), message, deadline, self.config.retry_s)
-        self.retry(ctx, self.number)
+        message, order = make(self.number, self.stamps.next(ctx)), tuple(servers)
+        call = _Call(operation, message, order) if avoid else _Call(operation, message, rotation=order)
+        self._call(ctx, self.number, call)
 
     @on_timer("retry")
     def retry(self, ctx: Context, number: int) -> None:
         """Make the next try, or give up."""
-        call = self.calls[number]
-        left = call.deadline - ctx.monotonic()
-        if left <= 0:
-            self.finish(ctx, number, Info("no answer in time"))
-            return
-        ctx.set_timer("retry", min(left, round(call.wait_s * (1 + ctx.rng.random() / 2) * SECOND)), number)
-        server = call.servers[call.tries % len(call.servers)]
-        call.tries += 1
-        call.wait_s = max(call.wait_s, min(2 * call.wait_s, self.config.retry_cap_s))
-        ctx.emit(Transmit(call.operation, server, call.message))
+        self._retry(ctx, self.calls[number])
 
-    def finish(self, ctx: Context, number: int, outcome: Outcome) -> None:
-        """End the call of that number. Late and duplicated answers are ignored."""
-        call = self.calls.pop(number, None)
-        if call is not None:
+    def finish(self, ctx: Context, number: int, outcome: Outcome, *, source: str = "") -> None:
+        """End the call of that number, which ``source`` has served. Late and duplicated answers end nothing."""
+        if (call := self._served(ctx, number, source)) is not None:
             ctx.cancel_timer("retry", number)
             ctx.emit(Answered(call.operation, outcome))
+
+    def _policy(self) -> RetryPolicy:
+        return RetryPolicy(self.config.retry_s, self.config.operation_timeout_s, cap_s=self.config.retry_cap_s)
+
+    def _set_timer(self, ctx: Context, call: _Call, now: int) -> None:
+        ctx.set_timer("retry", call.due - now, call.number)
+
+    def _send(self, ctx: Context, call: _Call, server: str) -> None:
+        server = server or call.rotation[(call.tries - 1) % len(call.rotation)]
+        ctx.emit(Transmit(call.operation, server, call.message))
+
+    def _give_up(self, ctx: Context, call: _Call) -> None:
+        ctx.cancel_timer("retry", call.number)
+        ctx.emit(Answered(call.operation, Info("no answer in time")))
 
 
 class RetryingClient(Node):
@@ -110,13 +117,13 @@ class RetryingClient(Node):
         self.retrier = Retrier(self.config)
         self.scope = ctx.child("retrier", self.retrier)
 
-    def call(self, ctx: Context, operation: int, servers: Sequence[str], make: Make) -> None:
+    def call(self, ctx: Context, operation: int, servers: Sequence[str], make: Make, *, avoid: bool = False) -> None:
         """See :meth:`Retrier.call`."""
-        self.retrier.call(self.scope, operation, servers, make)
+        self.retrier.call(self.scope, operation, servers, make, avoid=avoid)
 
-    def finish(self, ctx: Context, number: int, outcome: Outcome) -> None:
+    def finish(self, ctx: Context, number: int, outcome: Outcome, *, source: str = "") -> None:
         """See :meth:`Retrier.finish`."""
-        self.retrier.finish(self.scope, number, outcome)
+        self.retrier.finish(self.scope, number, outcome, source=source)
 
     @on_event("retrier", Transmit)
     def transmit(self, ctx: Context, child: str, event: Transmit) -> None:

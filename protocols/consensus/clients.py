@@ -13,7 +13,7 @@ from typing import Any, ClassVar
 import msgspec
 
 from ..eviction import Numbering, Refused
-from ..node import Context, Durable, Fail, Ok, on, on_request
+from ..node import Context, Durable, Ok, on, on_request
 from ..requests import APPLICABLE, Applicable
 from ..statemachine import Command, Result
 from .failover import FailoverClient
@@ -106,9 +106,6 @@ class LogClient(FailoverClient[Asked]):
     def _transmit(self, ctx: Context, operation: int, pending: Asked) -> None:
         ctx.attempt(operation)
         ctx.send(pending.server, Submit(operation, pending.command))
-
-    def _end(self, ctx: Context, operation: int, pending: Asked, why: str) -> None:
-        ctx.reply(operation, Fail(why))
 
     @on(Done)
     def done(self, ctx: Context, source: str, message: Done) -> None:

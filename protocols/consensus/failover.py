@@ -7,17 +7,23 @@
 3. A leader that keeps answering gets a request again only if it has answered a later one. Retries by timer alone would
    keep an overloaded cluster down.
 
+The waits, and the pauses before a silent server is asked again, are those of :mod:`protocols.retry_policy`.
+
 One timer serves all requests: nearly all are answered long before they would be sent again, and a timer for each would
 be a tenth of what an operation costs.
 """
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from heapq import heappop, heappush
 from typing import Any, Generic, Protocol, TypeVar
 
+import msgspec
+
 from ..deadlines import NEVER
-from ..node import SECOND, Context, Durable, Node, on_disconnect, on_timer
+from ..node import SECOND, Context, Durable, Fail, Node, on_disconnect, on_timer
+from ..retry_policy import RetryPolicy
 
 INITIAL_WINDOW = 8
 """How many of the requests that waited for a leader are sent to it at once."""
@@ -43,14 +49,25 @@ class Request(Protocol):
     hinted: bool
 
 
+class Search(msgspec.Struct, kw_only=True, gc=False):
+    """A base for a client's record of a request, with the fields of :class:`Request`."""
+
+    deadline: int
+    due: int = 0
+    server: str = ""
+    sent: int = 0
+    retries: int = 0
+    hinted: bool = False
+
+
 R = TypeVar("R", bound=Request)
 
 
 class FailoverClient(Node, Generic[R]):
     """A client that follows the leader. Its configuration has ``operation_timeout_s``, ``retry_s`` and ``backoff_s``.
 
-    A subclass owns the messages. It implements :meth:`_transmit` and :meth:`_end`, puts each new request into
-    ``pending`` and calls :meth:`_try`, and reports answers to :meth:`_answered`, :meth:`_leads` and :meth:`_redirect`.
+    A subclass owns the messages. It implements :meth:`_transmit`, puts each new request into ``pending`` and
+    calls :meth:`_try`, and reports answers to :meth:`_answered`, :meth:`_leads` and :meth:`_redirect`.
     """
 
     config: Any
@@ -59,8 +76,9 @@ class FailoverClient(Node, Generic[R]):
         """A client remembers nothing: after a crash, old operations stay unanswered."""
         self.servers = ctx.bootstrap
         self.leader = ""
-        self.silent: dict[str, tuple[int, int]] = {}  # when that was last noticed, and how long hints to it are ignored
-        self.broken: dict[str, bool] = {}  # silent servers whose connection broke, and whether they were asked since
+        config = self.config
+        self._retry_policy = RetryPolicy(config.retry_s, config.operation_timeout_s, backoff_s=config.backoff_s)
+        self.silent, self.broken = self._retry_policy.silent, self._retry_policy.broken
         self.named: dict[str, str] = {}  # whom each server took for the leader when it last refused
         self.scout, self.scouting = -1, 0  # the operation that searches for the leader, and until when
         self.held: dict[int, None] = {}  # the operations that wait for it, in the order in which they will be sent
@@ -69,9 +87,8 @@ class FailoverClient(Node, Generic[R]):
         self.queue: list[tuple[int, int]] = []  # a heap of (due, operation); an entry counts if that is still its time
         self.alarm = NEVER  # when the timer rings
         self.next_server = ctx.rng.randrange(len(self.servers))
-        self.retry: int = round(self.config.retry_s * SECOND)
-        self.backoff: int = round(self.config.backoff_s * SECOND)
-        self.patience: int = round(self.config.operation_timeout_s * SECOND)
+        self.retry, self.patience = self._retry_policy.retry, self._retry_policy.timeout
+        self.backoff: int = round(config.backoff_s * SECOND)
 
     # --- what a subclass provides ------------------------------------------------------------------------------------
 
@@ -81,7 +98,7 @@ class FailoverClient(Node, Generic[R]):
 
     def _end(self, ctx: Context, operation: int, pending: R, why: str) -> None:
         """Report that the request has failed. The runtime knows that it may have taken effect."""
-        raise NotImplementedError
+        ctx.reply(operation, Fail(why))
 
     def _anywhere(self, pending: R) -> bool:
         """Whether any server may answer this request, so that it takes no part in the search."""
@@ -101,8 +118,7 @@ class FailoverClient(Node, Generic[R]):
         self.held.pop(operation, None)
         pending.server, pending.sent = server, now
         self._transmit(ctx, operation, pending)
-        if server in self.broken:
-            self.broken[server] = True
+        self._retry_policy.asked(server)
         if server not in self.silent:
             due = now + self._patience(pending)
         elif not all(each in self.silent for each in self.servers):
@@ -114,18 +130,26 @@ class FailoverClient(Node, Generic[R]):
             due = now + self._patience(pending)
         self._wait(ctx, operation, pending, due, now)
 
+    def _probe(self, ctx: Context, operation: int, pending: R, servers: Sequence[str]) -> None:
+        """Send a copy of the request to a silent server that comes before its own among these, if one is due."""
+        server = pending.server
+        if server and (probed := self._retry_policy.probe(servers, server, operation, pending.sent)):
+            pending.server = probed
+            self._transmit(ctx, operation, pending)
+            pending.server = server
+
     def _next(self, now: int) -> str:
         """The next server in turn, skipping those that were silent lately unless all were."""
         for _ in range(len(self.servers) + 1):
             server = self.servers[self.next_server]
             self.next_server = (self.next_server + 1) % len(self.servers)
-            if self._worth_asking(server, now, named=False):
+            if self._retry_policy.worth_asking(server, now, preferred=False):
                 break
         return server
 
     def _patience(self, pending: R) -> int:
         """How long to wait for an answer. It doubles after each round of all servers, which may be overloaded."""
-        return self.retry << min(pending.retries // len(self.servers), 3)
+        return self._retry_policy.wait(pending.retries // len(self.servers))
 
     def _wait(self, ctx: Context, operation: int, pending: R, due: int, now: int) -> None:
         pending.due = due = due if due < pending.deadline else pending.deadline
@@ -172,19 +196,10 @@ class FailoverClient(Node, Generic[R]):
 
     # --- answers -----------------------------------------------------------------------------------------------------
 
-    def _heard_from(self, server: str) -> None:
-        """The server is alive, unless this is one of its last answers, which the news of its death has overtaken."""
-        if self.broken.get(server, True):
-            self._revive(server)
-
-    def _revive(self, server: str) -> None:
-        self.silent.pop(server, None)
-        self.broken.pop(server, None)
-
     def _answered(self, ctx: Context, source: str, operation: int) -> R | None:
         """Take the record of a request that has its final answer; None if it has ended before."""
         if source in self.silent:
-            self._heard_from(source)
+            self._retry_policy.heard_from(source)
         pending = self.pending.pop(operation, None)
         if not self.pending:
             self.queue.clear()  # cheaper than to find out, one by one, that none of them counts
@@ -222,13 +237,16 @@ class FailoverClient(Node, Generic[R]):
         """``source`` does not lead. Follow its hint to ``leader``, or wait a moment for an election to end."""
         if self.leader == source:
             self.leader = ""
-        self._heard_from(source)
-        pending = self.pending.get(operation)
+        now, pending = ctx.monotonic(), self.pending.get(operation)
+        if pending is not None and self._anywhere(pending):
+            self._retry_policy.failed(source, pending.sent, now)  # it need not lead to serve this
+        elif source not in self._retry_policy.probes or (pending is not None and pending.server == source):
+            self._retry_policy.heard_from(source)
         if pending is None or pending.server != source:
             return  # answered, or sent elsewhere since
-        now = ctx.monotonic()
         # A server that named somebody else before has heard from this leader since, however silent that is towards us.
-        believed = self.named.get(source, leader) != leader or self._worth_asking(leader, now, named=True)
+        is_news = self.named.get(source, leader) != leader
+        believed = is_news or self._retry_policy.worth_asking(leader, now, preferred=True)
         self.named[source] = leader
         if leader and leader != source and believed and not pending.hinted:
             self.leader = leader
@@ -277,7 +295,7 @@ class FailoverClient(Node, Generic[R]):
         if self.leader == pending.server:
             self.leader = ""
         if pending.server:
-            self._unheard(pending.server, pending.sent, now)
+            self._retry_policy.failed(pending.server, pending.sent, now)
             if now >= pending.sent + self.retry:  # else it was not waited for
                 pending.retries += 1
         self._try(ctx, operation, pending, self.leader, now)
@@ -287,25 +305,10 @@ class FailoverClient(Node, Generic[R]):
         silent = self.leader in (pending.server, "") and now >= self.heard + self.patience
         if silent and pending.server and self.retry >= self.patience:
             self.leader = ""  # no retry ever comes to do this, and every later operation would go there too
-            self._unheard(pending.server, pending.sent, now)
+            self._retry_policy.failed(pending.server, pending.sent, now)
         del self.pending[operation]
         self._leave_search(ctx, operation)
         self._end(ctx, operation, pending, "no answer in time")
-
-    def _worth_asking(self, server: str, now: int, *, named: bool) -> bool:
-        """A silent server is asked if others name it, and seldom otherwise: it may be cut off only from us."""
-        noticed, pause = self.silent.get(server, (-NEVER, 0))
-        return now >= noticed + (pause if named else 4 * self.retry)
-
-    def _unheard(self, server: str, sent: int, now: int) -> None:
-        """Leave the server alone for a moment, and for twice as long each time that it is asked again in vain.
-
-        It may be the leader, and only a message was lost: then a moment is enough. It may be dead: then asking costs
-        little. Or it is slow, and to repeat commands faster than it can store them would keep it so for ever.
-        """
-        noticed, pause = self.silent.get(server, (0, 0))
-        if not pause or sent >= noticed + pause:  # else it was asked before it fell silent, and this is no news
-            self.silent[server] = (now, min(2 * pause, 4 * self.retry) or self.backoff // 4)
 
     @on_disconnect
     def disconnected(self, ctx: Context, peer: str) -> None:
@@ -315,8 +318,7 @@ class FailoverClient(Node, Generic[R]):
         if self.leader == peer:
             self.leader = ""
         now = ctx.monotonic()
-        self.broken[peer] = False
-        self._unheard(peer, now, now)
+        self._retry_policy.disconnected(peer, now)
         for operation, pending in self.pending.items():
             if pending.server == peer:
                 pending.retries = 0

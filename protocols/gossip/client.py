@@ -6,7 +6,8 @@ from typing import Any, ClassVar
 
 import msgspec
 
-from ..node import SECOND, Context, Durable, Fail, Node, Ok, on, on_request, on_timer
+from ..caller import Call, Caller
+from ..node import Context, Ok, on, on_request
 from ..requests import Delete, Read, Write
 from .messages import Do, Done
 
@@ -29,39 +30,21 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
                 raise ValueError(f"{name} {getattr(self, name):g} is out of range: 0.0001 to 86400 seconds")
 
 
-class Client(Node):
+class Client(Caller[Call]):
     """Asks a random replica, and after a while another: a write may then be done at two, which is one write later."""
 
     messages: ClassVar[Any] = Done
 
     config: ClientConfig
 
-    def start(self, ctx: Context, durable: Durable) -> None:
-        """Nothing outlives a crash."""
-        self.open: dict[int, tuple[int, Do]] = {}
-
     @on_request(Read, Write, Delete)
     def request(self, ctx: Context, operation: int, request: Read | Write | Delete) -> None:
         """Ask somebody."""
-        deadline = ctx.monotonic() + round(self.config.operation_timeout_s * SECOND)
-        self.open[operation] = (deadline, Do(operation, request))
-        self.ask(ctx, operation)
-
-    @on_timer("retry")
-    def ask(self, ctx: Context, operation: int) -> None:
-        """Again, of another as a rule."""
-        deadline, message = self.open[operation]
-        if ctx.monotonic() >= deadline:
-            del self.open[operation]
-            ctx.reply(operation, Fail("no answer in time"))
-            return
-        ctx.attempt(operation)
-        ctx.send(ctx.bootstrap[ctx.rng.randrange(len(ctx.bootstrap))], message)
-        ctx.set_timer("retry", round(self.config.retry_s * SECOND), operation)
+        replicas = self.retry_policy.at_random(ctx.rng, ctx.bootstrap)
+        self._call(ctx, operation, Call(operation, Do(operation, request), replicas))
 
     @on(Done)
     def done(self, ctx: Context, source: str, message: Done) -> None:
         """The replica has it."""
-        if self.open.pop(message.operation, None) is not None:
-            ctx.cancel_timer("retry", message.operation)
+        if self._served(ctx, message.operation, source) is not None:
             ctx.reply(message.operation, Ok(message.value))

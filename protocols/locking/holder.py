@@ -10,10 +10,12 @@ from typing import Any, ClassVar, Literal
 
 import msgspec
 
+from ..caller import Call, Caller
 from ..events import Granted, Released, Renewed
-from ..node import SECOND, Context, Durable, Fail, Info, Node, Ok, Outcome, on, on_request, on_timer
+from ..node import SECOND, Context, Durable, Fail, Info, Ok, Outcome, on, on_request, on_timer
 from ..partitioning.ring import natural
 from ..requests import Inspect, Update
+from ..retry_policy import RetryPolicy
 from ..sessions import Evicted, Stamps
 from .guarded import Change, Changed, Look, Looked, guarding
 
@@ -53,7 +55,7 @@ class Task(msgspec.Struct):
         until: when the lock runs out, as the client reckons.
         seen: what was read under the lock.
         stamp: of the write; see :mod:`protocols.sessions`.
-        sends: how many messages it has sent to the resource.
+        sends: how many tries of its steps it has sent.
     """
 
     operation: int
@@ -71,7 +73,18 @@ class Task(msgspec.Struct):
     sends: int = 0
 
 
-class Holder(Node):
+class Step(Call):
+    """A request of a task, under the number of its attempt; or, without a task, an inspection."""
+
+    task: Task | None = None
+
+
+def lock_policy(config: Any) -> RetryPolicy:
+    """The wait of a lock's client does not grow, because a lease runs out meanwhile, and others wait for it."""
+    return RetryPolicy(config.answer_s, config.operation_timeout_s, cap_s=config.answer_s)
+
+
+class Holder(Caller[Step]):
     """One process: of several operations on one lock it does one after the other."""
 
     messages: ClassVar[Any] = Looked | Changed | Evicted
@@ -80,6 +93,7 @@ class Holder(Node):
 
     def start(self, ctx: Context, durable: Durable) -> None:
         """It remembers nothing: what it held stays locked until it runs out."""
+        super().start(ctx, durable)
         self.servers = tuple(sorted(ctx.bootstrap, key=natural))
         drawn = ctx.rng.getrandbits(64)
         self.session = f"{ctx.id}.{drawn:016x}"
@@ -88,7 +102,9 @@ class Holder(Node):
         self.stamps = Stamps(ctx)
         self.tasks: dict[str, Task] = {}
         self.waiting: dict[str, deque[Task]] = {}
-        self.inspections: dict[int, tuple[str, int]] = {}  # operation -> lock, deadline
+
+    def _policy(self) -> RetryPolicy:
+        return lock_policy(self.config)
 
     # --- what a lock service has to say ------------------------------------------------------------------------------
 
@@ -156,9 +172,18 @@ class Holder(Node):
             if task.stage == "reading"
             else Change(task.lock, self.session, task.number, task.token, task.value, task.stamp)
         )
-        ctx.send(guarding(task.lock, self.servers), message)
-        task.sends += 1
-        ctx.set_timer("answer", round(self.config.answer_s * SECOND), task.lock)
+        self._step(ctx, task, message, (guarding(task.lock, self.servers),))
+
+    def _step(self, ctx: Context, task: Task, message: Any, servers: tuple[str, ...]) -> None:
+        """A step that begins at the task's deadline still has the time for one answer."""
+        deadline = max(task.deadline, ctx.monotonic() + self.retry_policy.retry)
+        self._call(ctx, task.number, Step(task.operation, message, servers, deadline, task=task))
+
+    def _send(self, ctx: Context, call: Step, server: str) -> None:
+        """All tries of a write count as the one attempt that :meth:`worked` has announced."""
+        ctx.send(server, call.message)
+        if call.task is not None:
+            call.task.sends += 1
 
     def _of(self, message: Looked | Changed, stage: str) -> Task | None:
         task = self.tasks.get(message.lock)
@@ -167,13 +192,12 @@ class Holder(Node):
     @on(Looked)
     def looked(self, ctx: Context, source: str, message: Looked) -> None:
         """Work on it, or end an inspection."""
-        if self.inspections.pop(-message.number, None) is not None:
-            ctx.cancel_timer("inspect", -message.number)
+        if message.number <= 0 and self._served(ctx, message.number, source) is not None:
             ctx.reply(-message.number, Ok((None, message.value, message.value)))
             return
         task = self._of(message, "reading")
         if task is not None:
-            ctx.cancel_timer("answer", task.lock)
+            self._served(ctx, task.number)
             task.stage, task.seen = "working", message.value
             if self.config.work_s:
                 ctx.set_timer("worked", round(self.config.work_s * SECOND), task.lock)
@@ -196,12 +220,14 @@ class Holder(Node):
     def _lost(self, ctx: Context, task: Task) -> bool:
         return self.config.recheck and ctx.monotonic() >= task.until
 
-    @on_timer("answer")
-    def unanswered(self, ctx: Context, lock: str) -> None:
-        """Ask again, while the lock is ours; what was written may have arrived."""
-        task = self.tasks[lock]
-        if ctx.monotonic() < task.deadline and not self._lost(ctx, task):
-            self._ask(ctx, task)
+    def _may_repeat(self, ctx: Context, call: Step) -> bool:
+        """The resource is asked only while the lock is ours."""
+        return call.task is None or not self._lost(ctx, call.task)
+
+    def _give_up(self, ctx: Context, call: Step) -> None:
+        """What was written may have arrived."""
+        if (task := call.task) is None:
+            ctx.reply(call.operation, Fail("not read in time"))
         elif task.stage == "writing":
             self._end(ctx, task, Info("no answer in time"))
         else:
@@ -214,7 +240,7 @@ class Holder(Node):
         task = self._of(message, "writing")
         if task is None:
             return
-        ctx.cancel_timer("answer", task.lock)
+        self._served(ctx, task.number)
         if message.accepted:
             self._end(ctx, task, Ok((task.token, task.seen, message.found)))
         else:
@@ -227,7 +253,7 @@ class Holder(Node):
         self.stamps.catch_up(ctx, message)
         task = next((each for each in self.tasks.values() if each.number == message.number), None)
         if task is not None and task.stage == "writing":
-            ctx.cancel_timer("answer", task.lock)
+            self._served(ctx, task.number)
             self._end(ctx, task, Info("the server has evicted the session"))
 
     def _leave(self, ctx: Context, task: Task) -> None:
@@ -248,17 +274,6 @@ class Holder(Node):
 
     @on_request(Inspect)
     def inspection(self, ctx: Context, operation: int, request: Inspect) -> None:
-        """Read what a lock guards."""
-        self.inspections[operation] = (request.key, ctx.monotonic() + round(self.config.operation_timeout_s * SECOND))
-        self.inspect_again(ctx, operation)
-
-    @on_timer("inspect")
-    def inspect_again(self, ctx: Context, operation: int) -> None:
-        """Ask until the deadline, under a negative number, which no attempt at an update has."""
-        lock, deadline = self.inspections[operation]
-        if ctx.monotonic() >= deadline:
-            del self.inspections[operation]
-            ctx.reply(operation, Fail("not read in time"))
-            return
-        ctx.send(guarding(lock, self.servers), Look(lock, -operation))
-        ctx.set_timer("inspect", round(self.config.answer_s * SECOND), operation)
+        """Read what a lock guards, under a negative number, which no attempt at an update has."""
+        look = Look(request.key, -operation)
+        self._call(ctx, -operation, Step(operation, look, (guarding(request.key, self.servers),)))

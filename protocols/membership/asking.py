@@ -11,7 +11,8 @@ from typing import Any, ClassVar
 
 import msgspec
 
-from ..node import SECOND, Context, Durable, Fail, Node, Ok, on, on_request, on_timer
+from ..caller import Call, Caller
+from ..node import Context, Ok, on, on_request
 from ..requests import IsUp, Read
 
 UP, DOWN = b"up", b"down"
@@ -55,41 +56,22 @@ def subject_of(key: str, servers: tuple[str, ...]) -> str:
     return servers[int(digits or 0) % len(servers)]
 
 
-class AskingClient(Node):
+class AskingClient(Caller[Call]):
     """Asks a random server, and after a while another. Questions change nothing, so asking twice is harmless."""
 
     messages: ClassVar[Any] = Answer
 
     config: ClientConfig
 
-    def start(self, ctx: Context, durable: Durable) -> None:
-        """Nothing outlives a crash."""
-        self.open: dict[int, Ask] = {}
-        self.deadline: dict[int, int] = {}
-
     @on_request(IsUp, Read)
     def question(self, ctx: Context, operation: int, request: IsUp | Read) -> None:
         """Ask somebody."""
         key = request.key if isinstance(request, Read) else str(request.member)
-        self.open[operation] = Ask(operation, subject_of(key, ctx.bootstrap))
-        self.deadline[operation] = ctx.monotonic() + round(self.config.operation_timeout_s * SECOND)
-        self.ask(ctx, operation)
-
-    @on_timer("retry")
-    def ask(self, ctx: Context, operation: int) -> None:
-        """Again, of another server as a rule: this one may be down or cut off."""
-        if ctx.monotonic() >= self.deadline[operation]:
-            del self.open[operation], self.deadline[operation]
-            ctx.reply(operation, Fail("no answer in time"))
-            return
-        ctx.attempt(operation)
-        ctx.send(ctx.bootstrap[ctx.rng.randrange(len(ctx.bootstrap))], self.open[operation])
-        ctx.set_timer("retry", round(self.config.retry_s * SECOND), operation)
+        ask = Ask(operation, subject_of(key, ctx.bootstrap))
+        self._call(ctx, operation, Call(operation, ask, self.retry_policy.at_random(ctx.rng, ctx.bootstrap)))
 
     @on(Answer)
     def answered(self, ctx: Context, source: str, message: Answer) -> None:
         """Done."""
-        if self.open.pop(message.operation, None) is not None:
-            del self.deadline[message.operation]
-            ctx.cancel_timer("retry", message.operation)
+        if self._served(ctx, message.operation, source) is not None:
             ctx.reply(message.operation, Ok(UP if message.up else DOWN))

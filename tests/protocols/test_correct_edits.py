@@ -30,8 +30,8 @@ EDITS = {
     ),
     "epaxos-uses the replica that answered last": (
         "consensus.epaxos.client:Client.pong",
-        "self._may_be_nearer(source)",
-        "True",
+        "self._distance",
+        "source.__ne__",
     ),
     "abd-writes back although a quorum has the value": (
         "replication.abd.client:Client.newest",

@@ -4,9 +4,8 @@ from __future__ import annotations
 
 from typing import Any, ClassVar
 
-import msgspec
-
-from ...node import SECOND, Context, Durable, Fail, Info, Node, Ok, on, on_request, on_timer
+from ...caller import Call, Caller
+from ...node import Context, Durable, Info, Ok, on, on_request
 from ...requests import Read, Write
 from ...requests.snapshots import Extend, Snapshot
 from ...sessions import Evicted, Stamps
@@ -14,19 +13,14 @@ from .config import ClientConfig
 from .messages import Done, Get, Put
 
 
-class Pending(msgspec.Struct):
-    """An operation under way; ``gateway``: the index of the first server asked; ``sent``: when it was last tried."""
+class Pending(Call):
+    """An operation under way; ``several``: it reads a snapshot; ``began``: when it was last tried."""
 
-    operation: int
-    message: Get | Put
-    several: bool
-    gateway: int
-    deadline: int
-    sent: int = 0
-    tries: int = 0
+    several: bool = False
+    began: int = 0
 
 
-class Client(Node):
+class Client(Caller[Pending]):
     """One client; its own wall clock plays no part in timestamps."""
 
     messages: ClassVar[Any] = Done | Evicted
@@ -36,11 +30,11 @@ class Client(Node):
 
     def start(self, ctx: Context, durable: Durable) -> None:
         """The token survives a crash, so that the client never goes back behind what it has seen."""
+        super().start(ctx, durable)
         self.token: int = durable.get("token", 0)
         drawn = ctx.rng.getrandbits(64)
         self.session = f"{ctx.id}.{drawn:016x}"
         self.stamps = Stamps(ctx)
-        self.pending: dict[int, Pending] = {}
         self.number = drawn >> 16  # a refusal names no session, and must not match a request of a later incarnation
         self.round_trip = 0
 
@@ -50,48 +44,37 @@ class Client(Node):
         self.number = number = self.number + 1
         message: Get | Put
         if isinstance(request, Write | Extend):
-            oldest, extends = next(iter(self.pending), number), isinstance(request, Extend)
+            oldest, extends = next(iter(self.open_calls), number), isinstance(request, Extend)
             stamp = self.stamps.next(ctx)
             message = Put(self.session, number, oldest, request.key, request.value, extends, self.token, stamp)
             ctx.attempt(operation)
         else:
             keys = request.keys if isinstance(request, Snapshot) else (request.key,)
             message = Get(self.session, number, keys, self.token)
-        deadline = ctx.monotonic() + round(self.config.operation_timeout_s * SECOND)
-        gateway = ctx.rng.randrange(len(ctx.bootstrap))
-        self.pending[number] = Pending(operation, message, isinstance(request, Snapshot), gateway, deadline)
-        self.retry(ctx, number)
+        gateways = self.retry_policy.at_random(ctx.rng, ctx.bootstrap)
+        self._call(ctx, number, Pending(operation, message, gateways, several=isinstance(request, Snapshot)))
 
-    @on_timer("retry")
-    def retry(self, ctx: Context, number: int) -> None:
-        """Try the next server, with backoff and up to a round trip of jitter, until the deadline."""
-        pending = self.pending[number]
-        left = pending.deadline - ctx.monotonic()
-        if left <= 0:
-            del self.pending[number]
-            ctx.reply(pending.operation, (Fail if isinstance(pending.message, Get) else Info)("no answer in time"))
-            return
-        ctx.send(ctx.bootstrap[(pending.gateway + pending.tries) % len(ctx.bootstrap)], pending.message)
-        backoff = round(self.config.retry_s * SECOND) << pending.tries
-        ctx.set_timer("retry", min(left, backoff + ctx.rng.randrange(self.round_trip + 1)), number)
-        pending.sent = ctx.monotonic()
-        pending.tries += 1
+    def _send(self, ctx: Context, call: Pending, server: str) -> None:
+        call.began = ctx.monotonic()
+        ctx.send(server, call.message)
+
+    def _wait(self, ctx: Context, call: Pending, due: int, now: int) -> None:
+        """Add up to a round trip of jitter."""
+        super()._wait(ctx, call, due + ctx.rng.randrange(self.round_trip + 1), now)
 
     @on(Evicted)
     def evicted(self, ctx: Context, source: str, message: Evicted) -> None:
         """The key's owner no longer knows whether it has made the write."""
         self.stamps.catch_up(ctx, message)
-        if (pending := self.pending.pop(message.number, None)) is not None:
-            ctx.cancel_timer("retry", message.number)
+        if (pending := self.open_calls.pop(message.number, None)) is not None:
             ctx.reply(pending.operation, Info("the server has evicted the session"))
 
     @on(Done)
     def done(self, ctx: Context, source: str, message: Done) -> None:
         """The first answer counts."""
-        if message.session != self.session or (pending := self.pending.pop(message.number, None)) is None:
+        if message.session != self.session or (pending := self._served(ctx, message.number, source)) is None:
             return
-        ctx.cancel_timer("retry", message.number)
-        self.round_trip = ctx.monotonic() - pending.sent
+        self.round_trip = ctx.monotonic() - pending.began
         if message.token > self.token:
             self.token = message.token
             ctx.persist("token", self.token)

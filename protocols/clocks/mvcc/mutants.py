@@ -66,8 +66,8 @@ MUTANTS: tuple[Mutant, ...] = (
         why="A round trip is negative when the wall clock steps back, and the random draw that it bounds crashes.",
         file="client",
         edits=(
-            ("pending.sent = ctx.monotonic()", "pending.sent = ctx.wall()"),
-            ("ctx.monotonic() - pending.sent", "ctx.wall() - pending.sent"),
+            ("call.began = ctx.monotonic()", "call.began = ctx.wall()"),
+            ("ctx.monotonic() - pending.began", "ctx.wall() - pending.began"),
         ),
         caught_by=("no_handler_crash",),
         seed=1,

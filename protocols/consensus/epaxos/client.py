@@ -5,25 +5,27 @@ from __future__ import annotations
 from typing import Any, ClassVar
 
 from ...deadlines import NEVER
-from ...node import SECOND, Context, Durable, on, on_disconnect, on_timer
+from ...node import SECOND, Context, Durable, on
 from ...partitioning.ring import natural
+from ...requests import Applicable
+from ...retry_policy import in_turn
 from ..clients import Done, LogClient, Redirect
 from .messages import Ping, Pong
 
-RETURN = SECOND
-"""How often a client pings the replicas that may be nearer than the one that it uses."""
+PING = SECOND // 2
+"""How often a busy client measures its distance to the replicas."""
 HEAD_START = SECOND // 200
 """How much nearer than a client's own replica another must be. Without it, all clients that are equally far from all
 replicas would use the one that happens to answer first, which would then lead every command."""
+CHANGE = 2
+"""The factor by which two round trips in a row must differ from the known one, so that jitter moves no client about."""
 
 
 class Client(LogClient):
-    """One client. It asks all replicas at once how far they are, and uses the first that answers.
+    """One client. It uses the nearest replica that is not silent, which its base class calls the ``leader``.
 
     The replicas are dealt to the clients in turn, and each client prefers its own unless another is clearly nearer.
-
-    ``leader``, in the client that it shares with other protocols, is the replica it uses. When that one does not answer
-    the next nearest is found in the same way, and is used until a nearer one answers again.
+    Pings measure only the distance: a replica that is cut off from the others answers them, but commits nothing.
     """
 
     messages: ClassVar[Any] = Done | Redirect | Pong
@@ -31,58 +33,52 @@ class Client(LogClient):
     def start(self, ctx: Context, durable: Durable) -> None:
         """As any client of a replicated log; and look for the nearest replica."""
         super().start(ctx, durable)
-        self.own = ctx.bootstrap[(natural(ctx.id)[1] - 1) % len(ctx.bootstrap)]
-        self.round_trips: dict[str, int] = {}  # the first of each replica, so that jitter moves no client about
-        self._search(ctx)
+        self.nearest_first = list(in_turn(ctx.bootstrap, (natural(ctx.id)[1] - 1) % len(ctx.bootstrap)))
+        self.own = self.nearest_first[0]
+        self.round_trips: dict[str, int] = {}
+        self.last_trips: dict[str, int] = {}
+        self._ping(ctx)
 
-    def _search(self, ctx: Context) -> None:
-        self.searched = ctx.monotonic()
-        self.nearest = ""
-        self._ping(ctx, list(ctx.bootstrap))
-
-    def _ping(self, ctx: Context, servers: list[str]) -> None:
-        for server in servers:
-            ctx.send(server, Ping(ctx.monotonic()))
-        if servers:
-            ctx.set_timer("return", RETURN)
-
-    def _may_be_nearer(self, server: str) -> bool:
-        return self.round_trips.get(server, -1) < self.round_trips.get(self.nearest, NEVER)
-
-    @on_timer("return")
-    def return_timeout(self, ctx: Context, key: Any) -> None:
-        """A replica that has failed may be back."""
-        self._ping(ctx, [each for each in self.servers if self._may_be_nearer(each)])
+    def _ping(self, ctx: Context) -> None:
+        self.pinged = ctx.monotonic()
+        ctx.broadcast(Ping(self.pinged))
 
     @on(Pong)
     def pong(self, ctx: Context, source: str, message: Pong) -> None:
-        """The first answer ends the wait of the requests that had no replica to go to. A nearer one replaces it."""
-        if message.attempt < self.searched:
-            return  # the replica may have failed since
-        self.round_trips.setdefault(source, ctx.monotonic() - message.attempt - HEAD_START * (source == self.own))
-        if self._may_be_nearer(source):
-            self._revive(source)
-            self.nearest = source
-            self._leads(ctx, source, self.delivered)
+        """Sort the replicas anew if a distance has changed."""
+        trip = ctx.monotonic() - message.attempt
+        shorter, longer = sorted((trip, self.last_trips.get(source, trip)))
+        self.last_trips[source] = trip
+        known = self.round_trips.get(source, NEVER)
+        if shorter > CHANGE * known or CHANGE * longer < known:
+            self.round_trips[source] = shorter
+            self.nearest_first.sort(key=self._distance)
 
-    @on(Done)
+    def _distance(self, server: str) -> int:
+        return self.round_trips.get(server, NEVER) - HEAD_START * (server == self.own)
+
+    def request(self, ctx: Context, operation: int, request: Applicable) -> None:
+        """Send it to the nearest replica that works, and sometimes a copy to a nearer one that has failed."""
+        nearest = self._retry_policy.choose(self.nearest_first)
+        self.leader = "" if nearest in self.silent else nearest
+        super().request(ctx, operation, request)
+        self._probe(ctx, operation, self.pending[operation], self.nearest_first)
+        if ctx.monotonic() >= self.pinged + PING:
+            self._ping(ctx)
+
+    def _next(self, now: int) -> str:
+        """A silent replica gets its turn only if all are silent."""
+        nearest = self._retry_policy.choose(self.nearest_first)
+        return super()._next(now) if nearest in self.silent else nearest
+
     def done(self, ctx: Context, source: str, message: Done) -> None:
-        """Whoever was asked meanwhile is not for that the nearest."""
-        super().done(ctx, source, message)
-        self.leader = self.nearest or self.leader
+        """An answer that comes after another replica's brings the client back only if it is that to a recent probe."""
+        if message.operation in self.pending:
+            super().done(ctx, source, message)
+        else:
+            self._retry_policy.served(source, message.operation, ctx.monotonic(), first=False)
 
-    @on_timer("retry")
-    def retry_timeout(self, ctx: Context, key: Any) -> None:
-        """If the nearest is given up, look for another."""
-        super().retry_timeout(ctx, key)
-        self._search_if_lost(ctx)
-
-    @on_disconnect
-    def disconnected(self, ctx: Context, peer: str) -> None:
-        """As when it does not answer."""
-        super().disconnected(ctx, peer)
-        self._search_if_lost(ctx)
-
-    def _search_if_lost(self, ctx: Context) -> None:
-        if self.nearest and not self.leader:
-            self._search(ctx)
+    def redirect(self, ctx: Context, source: str, message: Redirect) -> None:
+        """A replica refuses only if it has lost its disk."""
+        super().redirect(ctx, source, message)
+        self._retry_policy.failed(source, ctx.monotonic(), ctx.monotonic())

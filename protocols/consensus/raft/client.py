@@ -85,10 +85,12 @@ class Client(FailoverClient[Pending]):
             message = ClientRequest(operation, session, sequence, requests[0], requests[1:])
         now = ctx.monotonic()
         pending = self.pending[operation] = Pending(message, requests, operations, now + self.patience)
-        self._try(ctx, operation, pending, self._nearest() if read else self.leader, now)
-
-    def _nearest(self) -> str:
-        return min(self.took, key=self.took.__getitem__) if self.took else self.leader
+        if read and self.took:
+            nearest_first = sorted(self.took, key=self.took.__getitem__)
+            self._try(ctx, operation, pending, self._retry_policy.choose(nearest_first), now)
+            self._probe(ctx, operation, pending, nearest_first)
+        else:
+            self._try(ctx, operation, pending, self.leader, now)
 
     def _session(self, ctx: Context) -> tuple[str, int]:
         """An idle session with its next sequence number; a random id keeps two lives of this client apart."""
@@ -105,11 +107,6 @@ class Client(FailoverClient[Pending]):
 
     def _anywhere(self, pending: Pending) -> bool:
         return self.took is not None and type(pending.requests[0]) is Read
-
-    def _unheard(self, server: str, sent: int, now: int) -> None:
-        if self.took:
-            self.took[server] = 8 * self.retry
-        super()._unheard(server, sent, now)
 
     # --- answers -----------------------------------------------------------------------------------------------------
 
@@ -147,7 +144,7 @@ class Client(FailoverClient[Pending]):
             message.operation, message.session, 1, pending.requests[0], pending.requests[1:]
         )
         pending.retries, pending.hinted = 0, False
-        self._heard_from(source)
+        self._retry_policy.heard_from(source)
         sent = pending.sent
         self._try(ctx, message.operation, pending, source, ctx.monotonic())
         self._leads(ctx, source, sent)

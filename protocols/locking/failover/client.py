@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from ...node import Context, Durable
-from ..holder import Task
+from ...retry_policy import in_turn
+from ..holder import Step, Task
 from ..setnx.client import Client as OneStoreClient
-from ..setnx.messages import Extend, Free
+from ..setnx.messages import Extend, Free, Take
 
 
 class Client(OneStoreClient):
@@ -15,15 +16,17 @@ class Client(OneStoreClient):
         """See :meth:`.holder.Holder.start`."""
         super().start(ctx, durable)
         self.pair = self.servers[:2]
-        self.timeouts: dict[str, int] = {}
 
-    def _store(self, lock: str) -> str:
-        return self.pair[self.timeouts.get(lock, 0) % len(self.pair)]
+    def take(self, ctx: Context, task: Task) -> None:
+        """Ask the presumed primary first."""
+        self._step(ctx, task, Take(task.lock, self.owner(task), self.config.ttl), self.pair)
 
-    def unheard(self, ctx: Context, lock: str) -> None:
-        """Retry on the other server."""
-        self.timeouts[lock] = self.timeouts.get(lock, 0) + 1
-        super().unheard(ctx, lock)
+    def _served(self, ctx: Context, number: int, source: str = "") -> Step | None:
+        """Only the primary answers a request for a lock, and it is the primary of all locks."""
+        step = super()._served(ctx, number, source)
+        if step is not None and isinstance(step.message, Take):
+            self.pair = in_turn(self.pair, self.pair.index(source))
+        return step
 
     def give(self, ctx: Context, task: Task) -> None:
         """See :meth:`.holder.Holder.give`."""

@@ -119,7 +119,7 @@ class Client(Holder):
 
     def _abandon(self, ctx: Context, task: Task) -> None:
         ctx.cancel_timer("worked", task.lock)
-        ctx.cancel_timer("answer", task.lock)
+        self.open_calls.pop(task.number, None)
         if task.stage == "writing":
             self._end(ctx, task, Info("stopped leading before the write was answered"))
         else:

@@ -7,11 +7,14 @@ from typing import Any, ClassVar
 
 import msgspec
 
-from ...node import SECOND, Context, Durable, Fail, Info, Node, Ok, Outcome, on, on_request, on_timer
+from ...caller import Call, Caller
+from ...node import SECOND, Context, Durable, Fail, Info, Ok, Outcome, on, on_request, on_timer
 from ...partitioning.ring import natural
 from ...requests import Inspect, Update
+from ...retry_policy import RetryPolicy, in_turn
 from ...sessions import Evicted, Stamps
 from ..guarded import guarding, place
+from ..holder import lock_policy
 from .config import Config
 from .messages import Closed, Conflict, Counts, Load, Loaded, NotWriter, Store, Stored, total
 
@@ -23,7 +26,7 @@ class Session(msgspec.Struct):
         queue: operations with their deadlines; the first is under way.
         name, sequence: the idempotency key of that one.
         pending: the request that awaits its reply.
-        candidate: counts the candidates for a leased writer that were tried in vain.
+        writer: the server that answered last, which is presumed to be the leased writer.
     """
 
     queue: deque[tuple[int, int]]
@@ -31,10 +34,10 @@ class Session(msgspec.Struct):
     sequence: int = 0
     read: Counts = ()
     pending: Load | Store | None = None
-    candidate: int = 0
+    writer: str = ""
 
 
-class Client(Node):
+class Client(Caller[Call]):
     """One process, with one update of a key at a time."""
 
     messages: ClassVar[Any] = Loaded | Stored | Conflict | Closed | NotWriter | Evicted
@@ -43,11 +46,15 @@ class Client(Node):
 
     def start(self, ctx: Context, durable: Durable) -> None:
         """Boot with random request numbers, so that no reply to an earlier incarnation matches."""
+        super().start(ctx, durable)
         self.servers = tuple(sorted(ctx.bootstrap, key=natural))
         self.number = ctx.rng.getrandbits(48)
         self.stamps = Stamps(ctx)
         self.sessions: dict[str, Session] = {}
-        self.inspections: dict[int, tuple[int, str, int]] = {}  # number -> operation, key, deadline
+        self.inspections: set[int] = set()  # the numbers of those calls
+
+    def _policy(self) -> RetryPolicy:
+        return lock_policy(self.config)
 
     @on_request(Update)
     def request(self, ctx: Context, operation: int, request: Update) -> None:
@@ -69,21 +76,27 @@ class Client(Node):
             ctx.set_timer("worked", round(self.config.work_s * SECOND), key)
         else:
             self.number += 1
-            self._send(ctx, Load(key, self.number))
+            self._ask(ctx, Load(key, self.number))
 
-    def _server(self, key: str) -> str:
-        """The key's store; or its presumed leased writer, which is one of the other servers if there are any."""
-        store = guarding(key, self.servers)
+    def _servers(self, key: str) -> tuple[str, ...]:
+        """The key's store; or the candidates for its leased writer, which are the other servers if there are any."""
+        store, writer = guarding(key, self.servers), self.sessions[key].writer
         if self.config.way != "leased-writer":
-            return store
-        first = place(key, self.servers)
-        others = [each for each in (*self.servers[first:], *self.servers[:first]) if each != store] or [store]
-        return others[self.sessions[key].candidate % len(others)]
+            return (store,)
+        first = self.servers.index(writer) if writer else place(key, self.servers)
+        return tuple(each for each in in_turn(self.servers, first) if each != store) or (store,)
 
-    def _send(self, ctx: Context, message: Load | Store) -> None:
-        self.sessions[message.key].pending = message
-        ctx.send(self._server(message.key), message)
-        ctx.set_timer("answer", round(self.config.answer_s * SECOND), message.key)
+    def _ask(self, ctx: Context, message: Load | Store) -> None:
+        """A request that leaves at the operation's deadline still has the time for one answer."""
+        session = self.sessions[message.key]
+        session.pending = message
+        operation, deadline = session.queue[0]
+        deadline = max(deadline, ctx.monotonic() + self.retry_policy.retry)
+        self._call(ctx, message.number, Call(operation, message, self._servers(message.key), deadline))
+
+    def _send(self, ctx: Context, call: Call, server: str) -> None:
+        """All tries of a write count as the one attempt that :meth:`write` has announced."""
+        ctx.send(server, call.message)
 
     @on_timer("worked")
     def write(self, ctx: Context, key: str) -> None:
@@ -93,20 +106,20 @@ class Client(Node):
             session.name, session.sequence = f"{ctx.id}.{ctx.rng.getrandbits(48):x}", 1
         self.number += 1
         ctx.attempt(session.queue[0][0])
-        self._send(ctx, Store(key, self.number, session.name, session.sequence, session.read, self.stamps.next(ctx)))
+        self._ask(ctx, Store(key, self.number, session.name, session.sequence, session.read, self.stamps.next(ctx)))
 
     @on(Loaded, Stored, Conflict, Closed)
     def answered(self, ctx: Context, source: str, message: Loaded | Stored | Conflict | Closed) -> None:
         """Work after a read, end after a write, back off after a conflict."""
-        if isinstance(message, Loaded) and message.number in self.inspections:
-            ctx.cancel_timer("inspect", message.number)
-            ctx.reply(self.inspections.pop(message.number)[0], Ok((None, total(message.counts), total(message.counts))))
+        call = self._served(ctx, message.number, source)
+        if call is not None and isinstance(message, Loaded) and message.number in self.inspections:
+            self.inspections.remove(message.number)
+            ctx.reply(call.operation, Ok((None, total(message.counts), total(message.counts))))
             return
         key, session = message.key, self.sessions.get(message.key)
         if session is None or session.pending is None or session.pending.number != message.number:
             return
-        session.pending = None
-        ctx.cancel_timer("answer", key)
+        session.pending, session.writer = None, source
         if isinstance(message, Loaded):
             session.read = message.counts
             ctx.set_timer("worked", round(self.config.work_s * SECOND), key)
@@ -126,9 +139,8 @@ class Client(Node):
     @on(NotWriter)
     def not_writer(self, ctx: Context, source: str, message: NotWriter) -> None:
         """Try the next candidate soon, with the same idempotency key."""
-        key, session = message.key, self.sessions.get(message.key)
-        if session and session.pending and session.pending.number == message.number and source == self._server(key):
-            ctx.set_timer("answer", round(self.config.backoff_s * (0.5 + ctx.rng.random()) * SECOND), key)
+        if (call := self.open_calls.get(message.number)) is not None and source == call.server:
+            self._postpone(ctx, call, self.config.backoff_s * (0.5 + ctx.rng.random()))
 
     @on(Evicted)
     def evicted(self, ctx: Context, source: str, message: Evicted) -> None:
@@ -137,19 +149,18 @@ class Client(Node):
         for key, session in self.sessions.items():
             if session.pending is not None and session.pending.number == message.number:
                 session.name, session.pending = "", None
-                ctx.cancel_timer("answer", key)
+                self._served(ctx, message.number, source)
                 self._end(ctx, key, Info("the server has evicted the session"))
 
-    @on_timer("answer")
-    def unanswered(self, ctx: Context, key: str) -> None:
-        """Retry until the deadline."""
+    def _give_up(self, ctx: Context, call: Call) -> None:
+        if call.number in self.inspections:
+            self.inspections.remove(call.number)
+            ctx.reply(call.operation, Fail("not read in time"))
+            return
+        key = call.message.key
         session = self.sessions[key]
-        message, session.pending = session.pending, None
-        assert message is not None
-        session.candidate += 1
-        if ctx.monotonic() < session.queue[0][1]:
-            self._send(ctx, message)
-        elif isinstance(message, Store):
+        session.pending = None
+        if isinstance(call.message, Store):
             session.name = ""  # the write may still arrive: the next one must not have its idempotency key
             self._end(ctx, key, Info("no answer in time"))
         else:
@@ -159,20 +170,9 @@ class Client(Node):
     def inspection(self, ctx: Context, operation: int, request: Inspect) -> None:
         """Read a counter."""
         self.number += 1
-        deadline = ctx.monotonic() + round(self.config.operation_timeout_s * SECOND)
-        self.inspections[self.number] = (operation, request.key, deadline)
-        self.inspect_again(ctx, self.number)
-
-    @on_timer("inspect")
-    def inspect_again(self, ctx: Context, number: int) -> None:
-        """Ask until the deadline."""
-        operation, key, deadline = self.inspections[number]
-        if ctx.monotonic() < deadline:
-            ctx.send(guarding(key, self.servers), Load(key, number))
-            ctx.set_timer("inspect", round(self.config.answer_s * SECOND), number)
-        else:
-            del self.inspections[number]
-            ctx.reply(operation, Fail("not read in time"))
+        self.inspections.add(self.number)
+        load = Load(request.key, self.number)
+        self._call(ctx, self.number, Call(operation, load, (guarding(request.key, self.servers),)))
 
     def _end(self, ctx: Context, key: str, outcome: Outcome) -> None:
         queue = self.sessions[key].queue

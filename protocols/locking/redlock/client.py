@@ -6,7 +6,7 @@ from typing import Any, ClassVar
 
 import msgspec
 
-from ...node import SECOND, Context, Durable, on
+from ...node import SECOND, Context, Durable, on, on_timer
 from ..holder import Task
 from ..setnx.client import Client as OneStoreClient
 from ..setnx.messages import Busy, Extend, Extended, Free, Take, Taken
@@ -83,6 +83,7 @@ class Client(OneStoreClient):
         if ctx.monotonic() >= until:
             self.unheard(ctx, task.lock)
         else:
+            ctx.cancel_timer("taking", task.lock)
             self.enter(ctx, task, token, until)
 
     @on(Busy)
@@ -97,6 +98,7 @@ class Client(OneStoreClient):
             ctx.mark("outvoted")
             self.unheard(ctx, task.lock)
 
+    @on_timer("taking")
     def unheard(self, ctx: Context, lock: str) -> None:
         """Not in time: begin anew after a random delay."""
         task = self.tasks[lock]

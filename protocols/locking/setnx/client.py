@@ -6,7 +6,7 @@ from typing import Any, ClassVar
 
 from ...node import SECOND, Context, on, on_timer
 from ..guarded import place
-from ..holder import Holder, Task
+from ..holder import Holder, Step, Task
 from .config import ClientConfig, valid_until
 from .messages import Busy, Extend, Extended, Free, Take, Taken
 
@@ -39,8 +39,7 @@ class Client(Holder):
 
     def take(self, ctx: Context, task: Task) -> None:
         """See :meth:`.holder.Holder.take`."""
-        ctx.send(self._store(task.lock), Take(task.lock, self.owner(task), self.config.ttl))
-        ctx.set_timer("taking", round(self.config.answer_s * SECOND), task.lock)
+        self._step(ctx, task, Take(task.lock, self.owner(task), self.config.ttl), (self._store(task.lock),))
 
     def give(self, ctx: Context, task: Task) -> None:
         """See :meth:`.holder.Holder.give`."""
@@ -58,7 +57,7 @@ class Client(Holder):
         task = self.trying(message.lock, message.owner)
         if task is None:
             return
-        ctx.cancel_timer("taking", task.lock)
+        self._served(ctx, task.number, source)
         until = self.valid_until(task.tried)
         if ctx.monotonic() >= until:
             self.give(ctx, task)
@@ -68,7 +67,6 @@ class Client(Holder):
 
     def enter(self, ctx: Context, task: Task, token: int, until: int) -> None:
         """The lock is ours until then, or longer if we renew it."""
-        ctx.cancel_timer("taking", task.lock)
         self.held(ctx, task, token, until)
         if self.config.renew_s:
             ctx.set_timer("renew", round(self.config.renew_s * SECOND), task.lock)
@@ -78,18 +76,21 @@ class Client(Holder):
         """Ask again later: nobody tells when it is free."""
         task = self.trying(message.lock, message.owner)
         if task is not None:
-            ctx.cancel_timer("taking", task.lock)
+            self._served(ctx, task.number, source)
             self.later(ctx, task)
 
-    @on_timer("taking")
-    def unheard(self, ctx: Context, lock: str) -> None:
-        """Ask again under the same name: if only the answer was lost, the lock is ours already."""
-        task = self.tasks[lock]
-        if ctx.monotonic() < min(task.deadline, self.valid_until(task.tried)):
-            self.take(ctx, task)
+    def _may_repeat(self, ctx: Context, call: Step) -> bool:
+        """Ask for the lock again under the same name: if only the answer was lost, it is ours already."""
+        if call.task is not None and call.task.stage == "taking":
+            return ctx.monotonic() < self.valid_until(call.task.tried)
+        return super()._may_repeat(ctx, call)
+
+    def _give_up(self, ctx: Context, call: Step) -> None:
+        if call.task is not None and call.task.stage == "taking":
+            self.give(ctx, call.task)
+            self.later(ctx, call.task)
         else:
-            self.give(ctx, task)
-            self.later(ctx, task)
+            super()._give_up(ctx, call)
 
     @on_timer("renew")
     def renew(self, ctx: Context, lock: str) -> None:

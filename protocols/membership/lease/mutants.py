@@ -82,8 +82,8 @@ MUTANTS: tuple[Mutant, ...] = (
         why="A change without an answer goes to the next holder, who does it a second time, over somebody else's.",
         file="client",
         edits=(
-            ("        message = asked.sent\n", "        message = None\n"),
-            ("if asked.sent is not None and asked.sent.ballot != message.ballot:", "if asked is None:"),
+            ("        message = asked.change\n", "        message = None\n"),
+            ("if asked.change is not None and asked.change.ballot != message.ballot:", "if asked is None:"),
         ),
         caught_by=("linearizable",),
         seed=4,

@@ -34,20 +34,20 @@ class Client(RetryingClient):
     def request(self, ctx: Context, operation: int, request: Read | Write | Cas) -> None:
         """Begin at a random router, as behind a load balancer."""
         session = self.idle.pop() if self.idle else f"{ctx.id}.{ctx.rng.getrandbits(64):016x}"
-        routers = self.router.layout.routers
-        first = ctx.rng.randrange(len(routers))
+        routers = self.retrier.retry_policy.at_random(ctx.rng, self.router.layout.routers)
 
         def make(number: int, stamp: int) -> Ask:
             self.asks[operation] = Ask(number, ctx.id, session, stamp, 0, 0, FIRST_TRY, request)
             return self.asks[operation]
 
-        self.call(ctx, operation, routers[first:] + routers[:first], make)
+        self.call(ctx, operation, routers, make, avoid=not self.routes_itself)
 
     def transmit(self, ctx: Context, child: str, event: Transmit) -> None:
         """Send a try, and mark the later ones as retries."""
         ctx.attempt(event.operation)
-        ask = self.asks[event.operation]
-        self.asks[event.operation] = replace(ask, hops=RETRY)
+        ask = event.message
+        if self.retrier.calls[ask.operation].tries > 1:
+            ask = replace(ask, hops=RETRY)
         if self.routes_itself:
             self.router.route(ctx, ask)
         else:
@@ -57,7 +57,7 @@ class Client(RetryingClient):
     def done(self, ctx: Context, source: str, message: Done) -> None:
         """The owner's answer, from the owner or relayed."""
         self.router.learn(message.entry)
-        self.finish(ctx, message.operation, Ok(message.found))
+        self.finish(ctx, message.operation, Ok(message.found), source=source)
 
     @on(Elsewhere)
     def elsewhere(self, ctx: Context, source: str, message: Elsewhere) -> None:

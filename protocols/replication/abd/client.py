@@ -8,39 +8,33 @@ from __future__ import annotations
 
 from typing import Any, ClassVar
 
-from ...deadlines import Deadlines
-from ...node import SECOND, Context, Durable, Fail, Info, Node, Ok, on, on_request, on_timer
+import msgspec
+
+from ...caller import Call, Caller
+from ...node import Context, Durable, Fail, Ok, on, on_request
 from ...requests import Read, Write
 from .config import ClientConfig, quorum
 from .messages import Entry, Newest, Query, Store, Stored, Version
 from .server import NOTHING
 
 
-class Phase:
+class Phase(Call, kw_only=True):
     """An operation in one of its phases.
 
     Attributes:
         value: to be written; None for a read.
         heard: servers that answered in this phase -> the version they have.
         newest: the newest entry heard of; in the second phase, what is stored.
-        message: of this phase, for those who have not answered.
     """
 
-    __slots__ = ("deadline", "due", "heard", "key", "message", "newest", "operation", "reading", "value")
-
-    def __init__(self, operation: int, key: str, value: bytes | None, reading: bool, deadline: int) -> None:
-        self.operation = operation
-        self.key = key
-        self.value = value
-        self.reading = reading
-        self.deadline = deadline
-        self.due = 0
-        self.heard: dict[str, Version] = {}
-        self.newest: Entry = NOTHING
-        self.message: Query | Store
+    key: str
+    value: bytes | None
+    reading: bool
+    heard: dict[str, Version] = msgspec.field(default_factory=dict)
+    newest: Entry = NOTHING
 
 
-class Client(Node):
+class Client(Caller[Phase]):
     """One client; it may have many operations under way."""
 
     messages: ClassVar[Any] = Newest | Stored
@@ -49,16 +43,14 @@ class Client(Node):
 
     def start(self, ctx: Context, durable: Durable) -> None:
         """A client remembers nothing, so each of its lives writes under a name of its own."""
+        super().start(ctx, durable)
         n = len(ctx.bootstrap)
         self.read_quorum = quorum(self.config.read_quorum, n)
         self.write_quorum = quorum(self.config.write_quorum, n)
         self.writer = f"{ctx.id}.{ctx.rng.getrandbits(32):08x}"
-        self.phases: dict[int, Phase] = {}
+        self.phases = self.open_calls
         self.last_phase = ctx.rng.getrandbits(48)  # answers to an earlier life are not for this one
         self.highest: dict[str, int] = {}
-        self.deadlines = Deadlines("retry")
-        self.retry = round(self.config.retry_s * SECOND)
-        self.patience = round(self.config.operation_timeout_s * SECOND)
 
     # --- first phase -------------------------------------------------------------------------------------------------
 
@@ -67,7 +59,7 @@ class Client(Node):
         """Ask all servers for their newest version."""
         reading = type(request) is Read
         value = None if reading else request.value  # type: ignore[union-attr]
-        phase = Phase(operation, request.key, value, reading, ctx.monotonic() + self.patience)
+        phase = Phase(operation, None, key=request.key, value=value, reading=reading)
         if not reading:
             ctx.attempt(operation)
         self._enter(ctx, phase, Query(0, request.key, reading))
@@ -81,11 +73,10 @@ class Client(Node):
         else:
             phase.message = Store(number, message.key, message.entry)  # type: ignore[union-attr]
         phase.heard = {}
-        self.phases[number] = phase
-        ctx.broadcast(phase.message)
-        now = ctx.monotonic()
-        phase.due = min(now + self.retry, phase.deadline)
-        self.deadlines.add(ctx, number, phase.due, now)
+        self._call(ctx, number, phase)
+
+    def _send(self, ctx: Context, call: Phase, server: str) -> None:
+        ctx.broadcast(call.message, [each for each in ctx.bootstrap if each not in call.heard])
 
     @on(Newest)
     def newest(self, ctx: Context, source: str, message: Newest) -> None:
@@ -98,7 +89,7 @@ class Client(Node):
             phase.newest = message.entry
         if len(phase.heard) < self.read_quorum:
             return
-        del self.phases[message.phase]
+        self._served(ctx, message.phase)
         if not phase.reading:
             self._enter(ctx, phase, Store(0, phase.key, self._newer(phase)))
             return
@@ -126,31 +117,12 @@ class Client(Node):
             return
         phase.heard[source] = phase.newest.version
         if len(phase.heard) >= self.write_quorum:
-            del self.phases[message.phase]
+            self._served(ctx, message.phase)
             self._end(ctx, phase)
 
     def _end(self, ctx: Context, phase: Phase) -> None:
         ctx.reply(phase.operation, Ok(phase.newest.value if phase.reading else None))
 
-    # --- no answer ---------------------------------------------------------------------------------------------------
-
-    @on_timer("retry")
-    def retry_timeout(self, ctx: Context, key: Any) -> None:
-        """Ask those again that have not answered; or give up, and the value may be on some of them."""
-        now = ctx.monotonic()
-        for due, number in self.deadlines.due(ctx, now):
-            phase = self.phases.get(number)
-            if phase is None or phase.due != due:
-                continue
-            if now >= phase.deadline:
-                del self.phases[number]
-                if phase.reading:
-                    ctx.reply(phase.operation, Fail("no quorum answered in time"))
-                else:
-                    ctx.reply(phase.operation, Info("no quorum answered in time"))
-                continue
-            for server in ctx.bootstrap:
-                if server not in phase.heard:
-                    ctx.send(server, phase.message)
-            phase.due = min(now + self.retry, phase.deadline)
-            self.deadlines.add(ctx, number, phase.due, now)
+    def _give_up(self, ctx: Context, call: Phase) -> None:
+        """The outcome of a write is unknown, because its value may be on some of the servers."""
+        ctx.reply(call.operation, Fail("no quorum answered in time"))

@@ -66,7 +66,7 @@ MUTANTS: tuple[Mutant, ...] = (
         name="late-answers-counted",
         why="Answers to the first phase count for the second: a write ends before a quorum has it.",
         file="client",
-        edits=(("        phase.heard = {}\n        self.phases[number]", "        self.phases[number]"),),
+        edits=(("        phase.heard = {}\n        self._call(", "        self._call("),),
         caught_by=("linearizable",),
         seed=1,
         extremes=(),

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import Any, ClassVar
 
-from ...inward import Answered
 from ...node import Context, Durable, Ok, on, on_request
 from ...requests import Cas, Read, Write
 from ...retrier import RetryingClient, Transmit
@@ -25,54 +24,38 @@ class Client(RetryingClient):
         """Register with all servers, since any of them may become the head or the tail."""
         super().start(ctx, durable)
         self.chain = first_chain(ctx.bootstrap, self.config.length)
-        self.sent: dict[int, tuple[str, Query | Change]] = {}  # operation -> its last try
         ctx.broadcast(Locate())
 
     @on_request(Read)
     def read(self, ctx: Context, operation: int, request: Read) -> None:
-        """Start a query."""
-        self.call(ctx, operation, self._in_turn(ctx), lambda number, stamp: Query(number, request.key))
+        """Start a query. One that has failed at a member goes to another, as in CRAQ's section 6."""
+        servers = self._servers(ctx, reads=True)
+        self.call(ctx, operation, servers, lambda number, stamp: Query(number, request.key), avoid=True)
 
     @on_request(Write, Cas)
     def write(self, ctx: Context, operation: int, request: Write | Cas) -> None:
         """Start an update."""
-        self.call(ctx, operation, self._in_turn(ctx), lambda number, stamp: Change(number, stamp, request))
+        servers = self._servers(ctx, reads=False)
+        self.call(ctx, operation, servers, lambda number, stamp: Change(number, stamp, request), avoid=True)
 
-    def _in_turn(self, ctx: Context) -> tuple[str, ...]:
-        """All servers, from a random one on, so that short operations do not all ask the same few for the chain."""
-        first = ctx.rng.randrange(len(ctx.bootstrap))
-        return ctx.bootstrap[first:] + ctx.bootstrap[:first]
-
-    def _servers(self, message: Query | Change) -> tuple[str, ...]:
-        """The members that take this message."""
+    def _servers(self, ctx: Context, *, reads: bool) -> tuple[str, ...]:
+        """The members that take a read, or a write."""
         members = self.chain.members
-        if isinstance(message, Change):
+        if not reads:
             return members[:1]
-        return members[-1:] if self.config.reads == "tail" else members
-
-    def _send(self, ctx: Context, operation: int, message: Query | Change) -> None:
-        """A read that has failed at one member goes to another, as in CRAQ's section 6."""
-        servers, tried = self._servers(message), self.sent.get(operation, ("",))[0]
-        server = ctx.rng.choice([each for each in servers if each != tried] or servers)
-        self.sent[operation] = server, message
-        ctx.attempt(operation)
-        ctx.send(server, message)
+        return members[-1:] if self.config.reads == "tail" else self.retrier.retry_policy.at_random(ctx.rng, members)
 
     def transmit(self, ctx: Context, child: str, event: Transmit) -> None:
-        """Send a try along the chain as it is known now."""
-        if event.operation in self.sent:
-            ctx.send(event.to, Locate())
-        self._send(ctx, event.operation, event.message)
-
-    def ended(self, ctx: Context, child: str, event: Answered) -> None:
-        """End the operation."""
-        del self.sent[event.operation]
-        super().ended(ctx, child, event)
+        """Send a try. A retry also asks another server for the chain, because this one may be down."""
+        if self.retrier.calls[event.message.number].tries > 1:
+            others = [each for each in ctx.bootstrap if each != event.to] or [event.to]
+            ctx.send(ctx.rng.choice(others), Locate())
+        super().transmit(ctx, child, event)
 
     @on(Answer)
     def answered(self, ctx: Context, source: str, message: Answer) -> None:
         """The first answer counts."""
-        self.finish(ctx, message.number, Ok(message.result))
+        self.finish(ctx, message.number, Ok(message.result), source=source)
 
     @on(Located)
     def located(self, ctx: Context, source: str, message: Located) -> None:
@@ -80,7 +63,10 @@ class Client(RetryingClient):
         if message.chain.epoch <= self.chain.epoch:
             return
         self.chain = message.chain
-        for operation, (server, request) in list(self.sent.items()):
-            if server not in self._servers(request):
-                ctx.mark("rerouted", read=isinstance(request, Query))
-                self._send(ctx, operation, request)
+        for number, call in list(self.retrier.calls.items()):
+            reads = isinstance(call.message, Query)
+            call.servers = self._servers(ctx, reads=reads)
+            if call.server not in call.servers:
+                ctx.mark("rerouted", read=reads)
+                call.doublings = 0
+                self.retrier.retry(self.scope, number)

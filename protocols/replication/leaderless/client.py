@@ -4,37 +4,35 @@ from __future__ import annotations
 
 from typing import Any, ClassVar
 
-from ...deadlines import Deadlines
-from ...node import SECOND, Context, Durable, Fail, Info, Node, Ok, on, on_request, on_timer
+from ...caller import Call, Caller
+from ...node import Context, Durable, Fail, Info, Ok, on, on_request, on_timer
 from ...partitioning.ring import Ring, natural
 from ...requests import Delete, Read, Write
+from ...retry_policy import in_turn
 from . import items, levels
 from .config import ClientConfig
 from .items import NEVER, Sibling, Version
 from .messages import Get, Got, Put, Short, Stored, Unavailable
-from .places import ring_of
+from .places import ring_of, zone_of
 from .stamps import CLOCKS
 
 WORD = 8
 """Bytes of a cart's element."""
 
 
-class Pending:
-    """An operation under way: what is asked, where it was last sent, when it is asked again and when given up."""
+class Pending(Call):
+    """An operation under way.
 
-    __slots__ = ("deadline", "due", "message", "missed", "refused", "retries", "server")
+    Attributes:
+        missed: no replica had what the session has seen.
+        refused: a coordinator has answered :class:`Unavailable`.
+    """
 
-    def __init__(self, message: Get | Put, deadline: int) -> None:
-        self.message = message
-        self.deadline = deadline
-        self.due = 0
-        self.retries = 0
-        self.server = ""
-        self.missed = False
-        self.refused = False
+    missed: bool = False
+    refused: bool = False
 
 
-class Client(Node):
+class Client(Caller[Pending]):
     """One client; it may have many operations under way."""
 
     messages: ClassVar[Any] = Got | Stored | Short | Unavailable
@@ -44,16 +42,16 @@ class Client(Node):
 
     def start(self, ctx: Context, durable: Durable) -> None:
         """After a crash its sessions are new; all that a client remembers is how far its clock had come, if logical."""
+        super().start(ctx, durable)
         config = self.config
         self.servers = tuple(sorted(ctx.bootstrap, key=natural))
         self.ring: Ring = ring_of(self.servers, config.vnodes, config.zones, config.token_seed)
         self.n = min(config.replicas, len(self.servers))
         number = natural(ctx.id)[1]
         self.near = (number - 1) % len(self.servers) if number > 0 else ctx.rng.randrange(len(self.servers))
-        self.pending: dict[int, Pending] = {}
-        self.deadlines = Deadlines("retry")
-        self.retry = round(config.retry_s * SECOND)
-        self.patience = round(config.operation_timeout_s * SECOND)
+        zone = zone_of(self.near, config.zones)
+        self.local = tuple(each for at, each in enumerate(self.servers) if zone_of(at, config.zones) == zone)
+        self.early: dict[int, Pending] = {}  # writes that wait for the time of their stamps
         self.stamps = CLOCKS[config.clock](config, durable.get("clock", 0))
         self.cause = NEVER  # the newest write that it has read, if its clock goes on from there
         # Of this life: one that was restarted may read the same time again, and must not stamp another value alike.
@@ -108,54 +106,52 @@ class Client(Node):
 
     def _begin(self, ctx: Context, operation: int, message: Get | Put, early: int = 0) -> None:
         """Send it, or hold it for as long as its stamp is early."""
-        now = ctx.monotonic()
-        pending = self.pending[operation] = Pending(message, now + self.patience)
+        timeout = self.retry_policy.timeout
+        pending = Pending(operation, message, self._coordinators(ctx, message), ctx.monotonic() + timeout)
         if early:
-            ctx.set_timer("release", min(early, self.patience), operation)
+            self.early[operation] = pending
+            ctx.set_timer("release", min(early, timeout), operation)
         else:
-            self._try(ctx, operation, pending, now)
+            self._call(ctx, operation, pending)
 
     @on_timer("release")
     def release(self, ctx: Context, operation: int) -> None:
         """Send a write whose stamp was early, unless a clock was set back meanwhile."""
-        pending, now = self.pending[operation], ctx.monotonic()
-        put = pending.message
-        assert isinstance(put, Put)
-        early = self.stamps.early(ctx, put.written.version.time)
+        pending, now = self.early[operation], ctx.monotonic()
+        early = self.stamps.early(ctx, pending.message.written.version.time)
         if not early:
-            self._try(ctx, operation, pending, now)
+            self._call(ctx, operation, self.early.pop(operation))
         elif now < pending.deadline:
             ctx.set_timer("release", min(early, pending.deadline - now), operation)
         else:
-            del self.pending[operation]
+            del self.early[operation]
             ctx.reply(operation, Fail("the time that the write was stamped with did not pass in time"))
 
-    def _try(self, ctx: Context, operation: int, pending: Pending, now: int) -> None:
-        pending.server = self._coordinator(ctx, pending.message.key, pending.retries)
-        if isinstance(pending.message, Put):
-            ctx.attempt(operation)
-        ctx.send(pending.server, pending.message)
-        pending.due = min(now + (self.retry << min(pending.retries, 2)), pending.deadline)
-        self.deadlines.add(ctx, operation, pending.due, now)
+    def _send(self, ctx: Context, call: Pending, server: str) -> None:
+        if isinstance(call.message, Put):
+            ctx.attempt(call.operation)
+        ctx.send(server, call.message)
 
-    def _coordinator(self, ctx: Context, key: str, retries: int) -> str:
-        """By the rule at first; whoever it is when that one has not answered."""
-        routing = self.config.routing
-        if routing == "random" or retries > 1:
-            return self.servers[ctx.rng.randrange(len(self.servers))]
+    def _coordinators(self, ctx: Context, message: Get | Put) -> tuple[str, ...]:
+        """All servers, in the order of ``routing``. A local level counts the replicas in its coordinator's zone."""
+        routing, at_random = self.config.routing, self.retry_policy.at_random
+        local = message.level.startswith("LOCAL_")
+        if routing == "random" and local:
+            return (*at_random(ctx.rng, self.local), *(each for each in self.servers if each not in self.local))
+        if routing == "random":
+            return at_random(ctx.rng, self.servers)
         if routing == "near":
-            return self.servers[(self.near + retries) % len(self.servers)]
-        order = self.ring.preference(key)
-        if routing == "token":
-            return order[retries % self.n]
-        return order[self.n + ctx.rng.randrange(len(order) - self.n)]
+            order = in_turn(self.servers, self.near)
+            return tuple(sorted(order, key=lambda each: each not in self.local)) if local else order
+        order = self.ring.preference(message.key)
+        return order if routing == "token" else (*at_random(ctx.rng, order[self.n :]), *order[: self.n])
 
     # --- answers -----------------------------------------------------------------------------------------------------
 
     @on(Got)
     def got(self, ctx: Context, source: str, message: Got) -> None:
         """One value for the application: the only one, or what it makes of several."""
-        pending = self.pending.pop(message.operation, None)
+        pending = self._served(ctx, message.operation, source)
         if pending is None:
             return
         key, item = pending.message.key, message.item
@@ -177,7 +173,7 @@ class Client(Node):
     @on(Stored)
     def acknowledged(self, ctx: Context, source: str, message: Stored) -> None:
         """As many replicas as asked for have it."""
-        pending = self.pending.pop(message.operation, None)
+        pending = self._served(ctx, message.operation, source)
         if pending is None:
             return
         put = pending.message
@@ -202,49 +198,33 @@ class Client(Node):
     @on(Short)
     def short(self, ctx: Context, source: str, message: Short) -> None:
         """Too few replicas answered that coordinator; another one may reach more."""
-        pending = self.pending.get(message.operation)
+        pending = self.open_calls.get(message.operation)
         if pending is not None and pending.server == source:
             pending.missed = message.missed
-            self._again(ctx, message.operation, pending, ctx.monotonic())
+            self._retry(ctx, pending)
 
     @on(Unavailable)
     def unavailable(self, ctx: Context, source: str, message: Unavailable) -> None:
         """Retry once, as Cassandra's drivers do: the coordinator may be the one that is cut off."""
-        pending = self.pending.get(message.operation)
+        pending = self.open_calls.get(message.operation)
         if pending is None or pending.server != source:
             return
         if not pending.refused:
             pending.refused = True
-            self._again(ctx, message.operation, pending, ctx.monotonic())
+            self._retry(ctx, pending)
             return
-        del self.pending[message.operation]
+        del self.open_calls[message.operation]
         ctx.mark("unavailable", shortages=message.shortages)
         # A write's attempts stay open, so it ends as Info: a duplicate of the refused message may yet be accepted.
         ctx.reply(message.operation, Fail("too few replicas are believed to be alive"))
 
-    # --- no answer ---------------------------------------------------------------------------------------------------
-
-    @on_timer("retry")
-    def retry_timeout(self, ctx: Context, key: Any) -> None:
-        """Ask again for what is due."""
-        now = ctx.monotonic()
-        for due, operation in self.deadlines.due(ctx, now):
-            pending = self.pending.get(operation)
-            if pending is not None and pending.due == due:
-                self._again(ctx, operation, pending, now)
-
-    def _again(self, ctx: Context, operation: int, pending: Pending, now: int) -> None:
-        if now >= pending.deadline:
-            del self.pending[operation]
-            if isinstance(pending.message, Get):
-                # Anything older would break the session's promise. It ends with a write, or with the client's restart.
-                lost = "no replica has what this session has seen of the key: lost with a disk, or not yet handed over"
-                ctx.reply(operation, Fail(lost if pending.missed else "not enough replicas answered in time"))
-            else:
-                ctx.reply(operation, Info("not enough replicas answered in time; some may have it"))
-            return
-        pending.retries += 1
-        self._try(ctx, operation, pending, now)
+    def _give_up(self, ctx: Context, call: Pending) -> None:
+        if isinstance(call.message, Get):
+            # Anything older would break the session's promise. It ends with a write, or with the client's restart.
+            lost = "no replica has what this session has seen of the key: lost with a disk, or not yet handed over"
+            ctx.reply(call.operation, Fail(lost if call.missed else "not enough replicas answered in time"))
+        else:
+            ctx.reply(call.operation, Info("not enough replicas answered in time; some may have it"))
 
 
 def cart(values: list[bytes]) -> bytes:

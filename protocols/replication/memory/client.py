@@ -7,10 +7,10 @@ from types import MappingProxyType
 from typing import Any, ClassVar
 
 from ...clocks import vectors
-from ...inward import Answered
-from ...node import Context, Durable, Info, Ok, on, on_event, on_request
+from ...node import Context, Durable, Ok, on, on_request
 from ...requests import Read, Write
 from ...retrier import RetryingClient
+from ...retry_policy import in_turn
 from ...sessions import Evicted
 from .config import ClientConfig
 from .messages import Answer, Call
@@ -33,7 +33,6 @@ class PositionClient(RetryingClient):
         super().start(ctx, durable)
         self.position: vectors.Vector = durable.get("position", ())
         self.home = (int(ctx.id[1:]) - 1) % len(ctx.bootstrap)
-        self.asked: dict[int, int] = {}  # operation -> replica
 
     def move(self, ctx: Context, replica: int) -> None:
         """Send further operations to that replica."""
@@ -42,22 +41,31 @@ class PositionClient(RetryingClient):
 
     @on_request(Read, Write)
     def request(self, ctx: Context, operation: int, request: Read | Write) -> None:
-        """Every try goes to the same replica: another would not recognise a write, and broadcast it again."""
+        """Send it with the present position."""
         if ctx.rng.random() < self.config.move_share:
             self.move(ctx, ctx.rng.randrange(len(ctx.bootstrap)))
-        self.asked[operation] = self.home
         value = request.value if isinstance(request, Write) else None
-        replica = ctx.bootstrap[self.home]
-        self.call(
-            ctx, operation, (replica,), lambda number, stamp: Call(number, stamp, self.position, request.key, value)
-        )
+
+        def make(number: int, stamp: int) -> Call:
+            return Call(number, stamp, self.position, request.key, value)
+
+        self.call(ctx, operation, self._replicas(ctx, request), make, avoid=True)
+
+    def _replicas(self, ctx: Context, request: Read | Write) -> tuple[str, ...]:
+        """A write stays with one replica: another would not recognise it, and broadcast it again.
+
+        So only a read can find out that a replica which the client has left is back.
+        """
+        replicas = in_turn(ctx.bootstrap, self.home)
+        present = self.retrier.retry_policy.choose(replicas) if self.config.failover else replicas[0]
+        return (present,) if isinstance(request, Write) else replicas[: replicas.index(present) + 1]
 
     @on(Answer)
     def answer(self, ctx: Context, source: str, answer: Answer) -> None:
         """End the operation. One that was given up adds no dependency, for which the next replica would wait."""
         if answer.number in self.retrier.calls:
             self.advance(ctx, answer)
-            self.finish(ctx, answer.number, Ok(answer.value))
+        self.finish(ctx, answer.number, Ok(answer.value), source=source)
 
     def advance(self, ctx: Context, answer: Answer) -> None:
         """Depend on the write that was read or made. The position is on disk before the operation ends."""
@@ -65,10 +73,3 @@ class PositionClient(RetryingClient):
         if position != self.position:
             self.position = position
             ctx.persist("position", position)
-
-    @on_event("retrier", Answered)
-    def ended(self, ctx: Context, child: str, event: Answered) -> None:
-        """Leave a replica that has not answered, unless an earlier operation has left it already."""
-        super().ended(ctx, child, event)
-        if self.asked.pop(event.operation) == self.home and isinstance(event.outcome, Info) and self.config.failover:
-            self.move(ctx, (self.home + 1) % len(ctx.bootstrap))

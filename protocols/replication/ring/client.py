@@ -1,4 +1,4 @@
-"""A client: it stamps its writes by its wall clock, and stays with the coordinator that answered last."""
+"""A client: it stamps its writes by its wall clock, and prefers one coordinator, drawn at random."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ from typing import Any, ClassVar
 from ...node import Context, Durable, Ok, on, on_request
 from ...requests import Read, Write
 from ...retrier import RetryingClient
+from ...retry_policy import in_turn
 from ..leaderless.items import Item, Sibling, Version
 from .messages import Get, Got, Put, Stored
 
@@ -21,21 +22,20 @@ class Client(RetryingClient):
         super().start(ctx, durable)
         self.stamp = 0
         self.writer = f"{ctx.id}.{ctx.rng.getrandbits(48):012x}"
-        self.first = ctx.rng.randrange(len(ctx.bootstrap))
+        self.servers = in_turn(ctx.bootstrap, ctx.rng.randrange(len(ctx.bootstrap)))
 
     @on_request(Read, Write)
     def request(self, ctx: Context, operation: int, request: Read | Write) -> None:
-        """Try one server after the other."""
-        servers = ctx.bootstrap[self.first :] + ctx.bootstrap[: self.first]
+        """Any server may coordinate it, and a repetition is the same write."""
         if isinstance(request, Read):
-            self.call(ctx, operation, servers, lambda number, _: Get(number, request.key))
+            self.call(ctx, operation, self.servers, lambda number, _: Get(number, request.key), avoid=True)
         else:
             self.stamp = max(ctx.wall(), self.stamp + 1)
             item = Item((), (Sibling(Version(self.stamp, self.writer), request.value, False, self.stamp),))
-            self.call(ctx, operation, servers, lambda number, _: Put(number, request.key, item))
+            self.call(ctx, operation, self.servers, lambda number, _: Put(number, request.key, item), avoid=True)
 
     @on(Got, Stored)
     def answered(self, ctx: Context, source: str, message: Got | Stored) -> None:
         """End the operation."""
-        self.first = ctx.bootstrap.index(source)
-        self.finish(ctx, message.operation, Ok(None if message.item is None else message.item.siblings[0].value))
+        value = None if message.item is None else message.item.siblings[0].value
+        self.finish(ctx, message.operation, Ok(value), source=source)

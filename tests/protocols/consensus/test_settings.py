@@ -40,11 +40,17 @@ def led(protocol: str, **params: Any) -> tuple[Group, str]:
     return ensemble, ensemble.elect()
 
 
-@pytest.mark.parametrize(("protocol", "times"), [("vr", [30, 60, 90, 150, 210]), ("pbft", [30, 90, 210])])
-def test_a_client_retries_after_retry_s_and_doubles_that_once_all_were_asked(protocol: str, times: list[int]) -> None:
-    rig = client(protocol, retry_s=0.03)
+def test_a_client_retries_after_retry_s_and_doubles_that_once_all_were_asked() -> None:
+    rig = client("vr", retry_s=0.03)
     rig.request(1, Write("k", b"v"))
-    assert [now for now in range(10, 220, 10) if rig.advance(10 * MS)] == times
+    assert [now for now in range(10, 220, 10) if rig.advance(10 * MS)] == [30, 60, 90, 150, 210]
+
+
+def test_a_client_that_asks_all_at_once_doubles_its_wait_each_time() -> None:
+    rig = client("pbft", retry_s=0.03)
+    rig.request(1, Write("k", b"v"))
+    first, second, third = (now for now in range(1, 310) if rig.advance(MS))
+    assert first == 30 and 60 <= second - first <= 90 and 120 <= third - second <= 180
 
 
 def test_a_client_follows_one_hint_at_once_and_waits_for_backoff_s_at_the_next() -> None:

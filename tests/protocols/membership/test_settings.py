@@ -44,7 +44,7 @@ def test_a_client_waits_retry_s_for_an_answer_and_backoff_s_after_a_refusal(
     ctx = booted(client, "c1", 3)
     getattr(client, asks)(ctx, 1, Read("k"))
     assert timers(ctx)["retry"] == 0.7
-    getattr(client, refused)(ctx, "n1", refusal)
+    getattr(client, refused)(ctx, client.pending[1].server, refusal)
     assert 0.03 <= timers(ctx)["retry"] <= 0.06
 
 

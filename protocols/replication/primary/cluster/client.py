@@ -21,12 +21,14 @@ class Call(msgspec.Struct):
     """An operation under way.
 
     Attributes:
+        anywhere: it is a read that a replica may serve.
         to_primary: its current try is for the primary.
         first, last: the epochs that its first and its latest try were sent to.
     """
 
     request: Any
     first: int
+    anywhere: bool
     last: int = 0
     number: int = 0
     stamp: int = 0
@@ -48,7 +50,8 @@ class Client(RetryingClient):
         self.epoch, self.primary = 1, self.data[0]
         self.token: Position | None = ORIGIN if self.config.session == "none" else None
         self.calls: dict[int, Call] = {}
-        self.favourite = ""
+        self.favourite = ""  # with read_from=sticky
+        self.nearest: dict[str, None] = {}  # the servers with data, in the order of their first answers
         self.located = NONE
         if self.config.read_from == "nearest":
             self._locate(ctx)
@@ -56,42 +59,46 @@ class Client(RetryingClient):
     @on_request(Read, Write, Cas, Extend, Snapshot)
     def request(self, ctx: Context, operation: int, request: Any) -> None:
         """Begin an operation."""
-        self.calls[operation] = Call(request, self.epoch)
-        self.call(ctx, operation, self.data, lambda number, stamp: (number, stamp))
+        anywhere = type(request) in (Read, Snapshot) and self.config.read_from != "primary" and self.token is not None
+        self.calls[operation] = Call(request, self.epoch, anywhere)
+        servers = self._readers(ctx) if anywhere else self.data
+        self.call(ctx, operation, servers, lambda number, stamp: (number, stamp), avoid=anywhere)
+
+    def _readers(self, ctx: Context) -> tuple[str, ...]:
+        """The servers that ``read_from`` prefers, and then the primary."""
+        read_from = self.config.read_from
+        allowed = [name for name in self.data if name != self.primary or read_from in ("any", "nearest")]
+        readers = self.retrier.retry_policy.at_random(ctx.rng, allowed or self.data)
+        if read_from == "sticky":
+            if not self.favourite or self.favourite in self.retrier.retry_policy.silent:
+                self.favourite = self.retrier.retry_policy.choose(readers)
+            readers = (self.favourite, *readers)
+        return tuple(dict.fromkeys((*self.nearest, *readers, self.primary)))
 
     def transmit(self, ctx: Context, child: str, event: Transmit) -> None:
-        """Send a try. The retrier says when, and this client where."""
+        """Send a try. One that needs the primary goes to the server that is known as the primary now."""
         call = self.calls[event.operation]
         call.number, call.stamp = event.message
+        call.tries = self.retrier.calls[call.number].tries
         ctx.attempt(event.operation)
-        if call.tries:
-            self.favourite = self.favourite if call.to_primary else ""
+        if call.tries > 1:
             self._locate(ctx)
-        anywhere = type(call.request) in (Read, Snapshot) and self.config.read_from != "primary"
-        call.to_primary = not anywhere or self.token is None or call.tries % 2 == 1
-        call.tries += 1
-        self._send(ctx, call)
+        call.to_primary = not call.anywhere or (call.tries > 1 and event.to == self.primary)
+        self._send(ctx, call, event.to)
 
     def ended(self, ctx: Context, child: str, event: Answered) -> None:
         """End an operation."""
         del self.calls[event.operation]
         super().ended(ctx, child, event)
 
-    def _send(self, ctx: Context, call: Call) -> None:
+    def _send(self, ctx: Context, call: Call, reader: str = "") -> None:
         request, call.last = call.request, self.epoch
         if type(request) in (Read, Snapshot):
             keys = (request.key,) if type(request) is Read else request.keys
-            server = self.primary if call.to_primary else self._reader(ctx)
+            server = self.primary if call.to_primary else reader
             ctx.send(server, Get(call.number, keys, self.token, call.to_primary))
         else:
             ctx.send(self.primary, Put(call.number, call.stamp, self.epoch, request))
-
-    def _reader(self, ctx: Context) -> str:
-        read_from = self.config.read_from
-        others = [name for name in self.data if name != self.primary or read_from in ("any", "nearest")]
-        server = self.favourite or ctx.rng.choice(others or self.data)
-        self.favourite = server if read_from == "sticky" else self.favourite
-        return server
 
     def _locate(self, ctx: Context) -> None:
         """Ask all servers for the primary, once for all the requests that are late together."""
@@ -102,8 +109,8 @@ class Client(RetryingClient):
     @on(Hint)
     def hinted(self, ctx: Context, source: str, message: Hint) -> None:
         """Turn to a later primary at once."""
-        if self.config.read_from == "nearest" and not self.favourite and source in self.data:
-            self.favourite = source
+        if self.config.read_from == "nearest" and source in self.data:
+            self.nearest[source] = None
         if message.epoch > self.epoch:
             self.epoch, self.primary = message.epoch, message.primary
             for call in self.calls.values():
@@ -136,7 +143,8 @@ class Client(RetryingClient):
         """A read is answered."""
         if call := self._call(message.number):
             self._saw(message.position, read=True, wrote=False)
-            self.finish(ctx, message.number, Ok(message.values[0] if type(call.request) is Read else message.values))
+        value = message.values[0] if call and type(call.request) is Read else message.values
+        self.finish(ctx, message.number, Ok(value), source=source)
 
     @on(Behind)
     def behind(self, ctx: Context, source: str, message: Behind) -> None:
