@@ -29,11 +29,11 @@ def _complete() -> Audit:
     oldest: dict[str, Asked | None] = {}
 
     def step(ctx: Context, node: Client, servers: Servers) -> str | None:
-        asked, oldest[ctx.id] = oldest.get(ctx.id), next(iter(node.asked.values()), None)
-        if asked is None or asked is oldest[ctx.id] or type(asked.question) is not Begin:
+        asked, oldest[ctx.id] = oldest.get(ctx.id), next(iter(node.open_calls.values()), None)
+        if asked is None or asked is oldest[ctx.id] or type(asked.message) is not Begin:
             return None
         done = len(asked.awaited) == len(ctx.bootstrap) and len(asked.parts) == sum(asked.awaited.values())
-        if not done or len(servers) < len(ctx.bootstrap) or asked.question.strategy in ("colocated", "denormalised"):
+        if not done or len(servers) < len(ctx.bootstrap) or asked.message.strategy in ("colocated", "denormalised"):
             return None
         keys = {key for worker in servers.values() for key in worker.left}
         matches = sum(row[0] in keys for worker in servers.values() for row in worker.right)

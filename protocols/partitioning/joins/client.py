@@ -6,8 +6,10 @@ from typing import Any, ClassVar
 
 import msgspec
 
-from ...node import SECOND, Context, Durable, Fail, Node, Ok, on, on_request, on_timer
+from ...caller import Call, Caller
+from ...node import Context, Durable, Fail, Ok, on, on_request
 from ...requests.query import Amend, Join, Strategy
+from ...retry_policy import RetryPolicy
 from ...sessions import Evicted, Stamps
 from .messages import Answer, Begin, Change, Changed, Joined
 
@@ -19,7 +21,8 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
 
     Attributes:
         strategy: the strategy for joins that do not name one.
-        attempt_s: seconds without an answer after which a client retries. Doubles on each retry.
+        attempt_s: seconds without an answer after which a client retries. Doubles on each retry, up to 8 times this
+            value.
         attempts: a client gives up after this many times ``attempt_s``.
     """
 
@@ -28,18 +31,15 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     attempts: int = 5
 
 
-class Asked(msgspec.Struct):
+class Asked(Call):
     """What has been answered: parts by worker and number; how many each worker has; rows changed by worker."""
 
-    operation: int
-    question: Begin | Change
-    wait: int  # ns before it is asked again
-    parts: dict[tuple[str, int], tuple[Joined, ...]] = {}
-    awaited: dict[str, int] = {}
-    changed: dict[str, int] = {}
+    parts: dict[tuple[str, int], tuple[Joined, ...]] = msgspec.field(default_factory=dict)
+    awaited: dict[str, int] = msgspec.field(default_factory=dict)
+    changed: dict[str, int] = msgspec.field(default_factory=dict)
 
 
-class Client(Node):
+class Client(Caller[Asked]):
     """It asks until all workers have answered; what has come already stays."""
 
     messages: ClassVar[Any] = Answer | Changed | Evicted
@@ -48,11 +48,14 @@ class Client(Node):
 
     def start(self, ctx: Context, durable: Durable) -> None:
         """It remembers nothing."""
-        self.asked: dict[int, Asked] = {}  # by number
+        super().start(ctx, durable)
         self.number = ctx.rng.getrandbits(62)  # so that no answer is for a question of an earlier life
         self.idle: list[str] = []
         self.stamps = Stamps(ctx)
         self.sequences: dict[str, int] = {}
+
+    def _policy(self) -> RetryPolicy:
+        return RetryPolicy(self.config.attempt_s, self.config.attempts * self.config.attempt_s)
 
     @on_request(Join, Amend)
     def request(self, ctx: Context, operation: int, request: Join | Amend) -> None:
@@ -67,24 +70,16 @@ class Client(Node):
             session = self.idle.pop() if self.idle else f"{ctx.id}.{ctx.rng.getrandbits(64):016x}"
             sequence = self.sequences[session] = self.sequences.get(session, 0) + 1
             question = Change(number, request.key, request.rest, copies, session, sequence, self.stamps.next(ctx))
-        self.asked[number] = Asked(operation, question, round(self.config.attempt_s * SECOND))
-        ctx.set_timer("give_up", round(self.config.attempts * self.config.attempt_s * SECOND), number)
-        self.again(ctx, number)
+        self._call(ctx, number, Asked(operation, question))
 
-    @on_timer("again")
-    def again(self, ctx: Context, number: int) -> None:
-        """Ask; and once more, while something is missing."""
-        asked = self.asked[number]
-        ctx.attempt(asked.operation)
-        for worker in ctx.bootstrap:
-            ctx.send(worker, asked.question)
-        ctx.set_timer("again", asked.wait, number)
-        asked.wait *= 2  # else who waits for a worker that is down keeps all others busy
+    def _send(self, ctx: Context, call: Asked, server: str) -> None:
+        ctx.attempt(call.operation)
+        ctx.broadcast(call.message)
 
     @on(Answer)
     def answer(self, ctx: Context, source: str, message: Answer) -> None:
         """Gather; with the last part of the last worker the join is done."""
-        asked = self.asked.get(message.attempt)
+        asked = self.open_calls.get(message.attempt)
         if asked is None:
             return
         asked.parts[source, message.number] = message.rows
@@ -95,28 +90,21 @@ class Client(Node):
     @on(Changed)
     def changed(self, ctx: Context, source: str, message: Changed) -> None:
         """Gather."""
-        asked = self.asked.get(message.attempt)
+        asked = self.open_calls.get(message.attempt)
         if asked is None:
             return
         asked.changed[source] = message.rows
         if len(asked.changed) == len(ctx.bootstrap):
-            assert isinstance(asked.question, Change)
-            self.idle.append(asked.question.session)
+            assert isinstance(asked.message, Change)
+            self.idle.append(asked.message.session)
             self._done(ctx, message.attempt, Ok(sum(asked.changed.values())))
 
     @on(Evicted)
     def evicted(self, ctx: Context, source: str, message: Evicted) -> None:
         """A worker no longer knows whether it has made the change."""
         self.stamps.catch_up(ctx, message)
-        if message.number in self.asked:
+        if message.number in self.open_calls:
             self._done(ctx, message.number, Fail("a worker has evicted the session"))
 
-    @on_timer("give_up")
-    def give_up(self, ctx: Context, number: int) -> None:
-        """Too long. The session of a change is abandoned with it, for it may still be made."""
-        self._done(ctx, number, Fail("no answer in time"))
-
     def _done(self, ctx: Context, number: int, outcome: Ok | Fail) -> None:
-        ctx.cancel_timer("again", number)
-        ctx.cancel_timer("give_up", number)
-        ctx.reply(self.asked.pop(number).operation, outcome)
+        ctx.reply(self.open_calls.pop(number).operation, outcome)

@@ -28,9 +28,9 @@ class Client(SagaClient):
 
     def worry(self, ctx: Context, number: int) -> None:
         """Where does it hang? No place knows: ask from the beginning."""
-        found = self.ordered.get(number)
+        found = self.open_calls.get(number)
         if found is not None:
-            self.ask_where(ctx, number, "open", self.place(found[1].request))
+            self.ask_where(ctx, number, "open", self.place(found.message.request))
 
     def there(self, ctx: Context, source: str, message: There) -> None:
         """Done, or undone? Then ask whoever that concerned."""

@@ -4,27 +4,26 @@ from __future__ import annotations
 
 from typing import Any, ClassVar
 
-import msgspec
-
-from ...node import SECOND, Context, Durable, Fail, Info, Node, Ok, on, on_request, on_timer
+from ...caller import Call, Caller
+from ...node import SECOND, Context, Durable, Info, Ok, on, on_request, on_timer
 from ...requests import Balances, Order, Supply
 from ...requests.transactions import balances_as
+from ...retry_policy import RetryPolicy
 from ..services import server_of, service_of
 from .config import ClientConfig
 from .messages import Begin, Cancel, Ended, Forgotten, Look, Seen, There, Where
 from .table import orchestrator_of
 
 
-class Reading(msgspec.Struct):
+class Reading(Call, kw_only=True):
     """Accounts that were asked for, and what has been answered; ``waiting``: server -> what it was asked."""
 
-    operation: int
     accounts: tuple[str, ...]
     waiting: dict[str, tuple[str, ...]]
     found: dict[str, int]
 
 
-class Client(Node):
+class Client(Caller[Call]):
     """It asks again until it is told how an order has ended, and may cancel it meanwhile.
 
     Marks: ``cancelled``; ``located`` (the ``action`` at which an order hangs, after so many ``questions``).
@@ -36,11 +35,13 @@ class Client(Node):
 
     def start(self, ctx: Context, durable: Durable) -> None:
         """It remembers nothing."""
+        super().start(ctx, durable)
         self.servers = tuple(sorted(ctx.bootstrap, key=lambda name: (len(name), name)))
-        self.ordered: dict[int, tuple[int, Any]] = {}  # number of the order -> the operation, and what is asked for
         self.looked: dict[int, list[str]] = {}  # number of an order that hangs -> the actions that were asked about
-        self.readings: dict[int, Reading] = {}
         self.question = ctx.rng.getrandbits(62)  # so that no answer is for a question of an earlier life
+
+    def _policy(self) -> RetryPolicy:
+        return RetryPolicy(self.config.ask_again_s, self.config.operation_timeout_s)
 
     def place(self, request: Order | Supply) -> str:
         """Who is asked for an order: always the same orchestrator, which knows whether it has it already."""
@@ -49,38 +50,26 @@ class Client(Node):
     @on_request(Order, Supply)
     def order(self, ctx: Context, operation: int, request: Order | Supply) -> None:
         """Have it done."""
-        self.ordered[request.number] = operation, Begin(request)
-        ctx.set_timer("give_up", round(self.config.operation_timeout_s * SECOND), request.number)
         if self.config.cancel_s and isinstance(request, Order):
             ctx.set_timer("cancel", round(self.config.cancel_s * SECOND), request.number)
         if self.config.worry_s:
             ctx.set_timer("worry", round(self.config.worry_s * SECOND), request.number)
-        self.again(ctx, request.number)
-
-    @on_timer("again")
-    def again(self, ctx: Context, number: int) -> None:
-        """Ask; and once more, while there is no answer."""
-        found = self.ordered.get(number)
-        if found is not None:
-            operation, question = found
-            ctx.attempt(operation)
-            ctx.send(self.place(question.request), question)
-            ctx.set_timer("again", round(self.config.ask_again_s * SECOND), number)
+        self._call(ctx, request.number, Call(operation, Begin(request), (self.place(request),)))
 
     @on_timer("cancel")
     def cancel(self, ctx: Context, number: int) -> None:
         """It takes too long: better not at all. How it ends is told all the same."""
-        found = self.ordered.get(number)
+        found = self.open_calls.get(number)
         if found is not None:
             ctx.mark("cancelled")
-            ctx.send(self.place(found[1].request), Cancel(found[1].request))
+            ctx.send(self.place(found.message.request), Cancel(found.message.request))
 
     @on_timer("worry")
     def worry(self, ctx: Context, number: int) -> None:
         """Where does it hang? Its orchestrator knows."""
-        found = self.ordered.get(number)
+        found = self.open_calls.get(number)
         if found is not None:
-            self.ask_where(ctx, number, "", self.place(found[1].request))
+            self.ask_where(ctx, number, "", self.place(found.message.request))
 
     def ask_where(self, ctx: Context, number: int, name: str, server: str) -> None:
         """One question more; who does not answer it is what the order waits for."""
@@ -104,21 +93,15 @@ class Client(Node):
     @on(Ended, Forgotten)
     def ended(self, ctx: Context, source: str, message: Ended | Forgotten) -> None:
         """Nothing of the order is under way any more."""
-        found = self.ordered.pop(message.number, None)
+        found = self._served(ctx, message.number)
         if found is not None:
-            for timer in ("again", "cancel", "give_up"):
-                ctx.cancel_timer(timer, message.number)
+            ctx.cancel_timer("cancel", message.number)
             if isinstance(message, Forgotten):
                 ctx.mark("request_refused")
-                ctx.reply(found[0], Info("its saga may have been forgotten (max_ended)"))
+                ctx.reply(found.operation, Info("its saga may have been forgotten (max_ended)"))
                 return
-            ctx.reply(found[0], Ok(None if isinstance(found[1].request, Supply) else message.ending.encode()))
-
-    @on_timer("give_up")
-    def give_up(self, ctx: Context, number: int) -> None:
-        """Too long; what has begun goes on."""
-        operation, _ = self.ordered.pop(number)
-        ctx.reply(operation, Fail("no answer in time"))
+            ending = None if isinstance(found.message.request, Supply) else message.ending.encode()
+            ctx.reply(found.operation, Ok(ending))
 
     # --- reading -----------------------------------------------------------------------------------------------------
 
@@ -130,34 +113,24 @@ class Client(Node):
         for account in request.accounts:
             by_server.setdefault(server_of(service_of(account), self.servers), []).append(account)
         waiting = {server: tuple(accounts) for server, accounts in by_server.items()}
-        self.readings[question] = Reading(operation, request.accounts, waiting, {})
-        ctx.set_timer("stop_reading", round(self.config.operation_timeout_s * SECOND), question)
-        self.read_again(ctx, question)
+        self._call(ctx, question, Reading(operation, None, accounts=request.accounts, waiting=waiting, found={}))
 
-    @on_timer("read_again")
-    def read_again(self, ctx: Context, question: int) -> None:
-        """Ask whoever has not answered."""
-        reading = self.readings.get(question)
-        if reading is not None:
-            ctx.attempt(reading.operation)
-            for server, accounts in reading.waiting.items():
-                ctx.send(server, Look(question, accounts))
-            ctx.set_timer("read_again", round(self.config.ask_again_s * SECOND), question)
+    def _send(self, ctx: Context, call: Call, server: str) -> None:
+        """A reading goes to the servers that have not answered it."""
+        if not isinstance(call, Reading):
+            super()._send(ctx, call, server)
+            return
+        ctx.attempt(call.operation)
+        for each, accounts in call.waiting.items():
+            ctx.send(each, Look(call.number, accounts))
 
     @on(Seen)
     def seen(self, ctx: Context, source: str, message: Seen) -> None:
         """With the last answer all is read."""
-        reading = self.readings.get(message.question)
-        if reading is None or source not in reading.waiting:
+        reading = self.open_calls.get(message.question)
+        if not isinstance(reading, Reading) or source not in reading.waiting:
             return
         reading.found.update(zip(reading.waiting.pop(source), message.balances, strict=True))
         if not reading.waiting:
-            del self.readings[message.question]
-            ctx.cancel_timer("read_again", message.question)
-            ctx.cancel_timer("stop_reading", message.question)
+            self._served(ctx, message.question)
             ctx.reply(reading.operation, Ok(balances_as([reading.found[account] for account in reading.accounts])))
-
-    @on_timer("stop_reading")
-    def stop_reading(self, ctx: Context, question: int) -> None:
-        """Too long."""
-        ctx.reply(self.readings.pop(question).operation, Fail("no answer in time"))

@@ -4,9 +4,8 @@ from __future__ import annotations
 
 from typing import Any, ClassVar
 
-from ...node import SECOND, Context, Durable, Fail, on, on_timer
+from ...node import Context, Fail, on
 from ..saga.client import Client as SagaClient
-from ..saga.messages import Ended, Forgotten
 from .config import ClientConfig
 from .messages import Buy, Reserved
 
@@ -18,52 +17,21 @@ class Client(SagaClient):
 
     config: ClientConfig
 
-    def start(self, ctx: Context, durable: Durable) -> None:
-        """It remembers nothing."""
-        super().start(ctx, durable)
-        self.asked: dict[int, int] = {}  # number of an order -> how often it was asked for, where buyers may leave
-
-    def again(self, ctx: Context, number: int) -> None:
-        """Ask; and once more, while there is no answer."""
-        if self.config.abandons and number in self.ordered:
-            self.asked[number] = self.asked.get(number, 0) + 1
-        super().again(ctx, number)
-
-    def ended(self, ctx: Context, source: str, message: Ended | Forgotten) -> None:
-        """Report it, and forget its attempts."""
-        self.asked.pop(message.number, None)
-        super().ended(ctx, source, message)
-
-    def give_up(self, ctx: Context, number: int) -> None:
-        """Report it, and forget its attempts."""
-        self.asked.pop(number, None)
-        super().give_up(ctx, number)
-
     @on(Reserved)
     def reserved(self, ctx: Context, source: str, message: Reserved) -> None:
         """Think about it, or leave."""
-        found = self.ordered.get(message.number)
-        if found is None or isinstance(found[1], Buy):
+        call = self.open_calls.get(message.number)
+        if call is None or isinstance(call.message, Buy):
             return
-        operation, question = found
-        ctx.cancel_timer("again", message.number)
         if ctx.rng.random() < self.config.abandons:
             ctx.mark("abandoned", number=message.number)
-            del self.ordered[message.number]
-            ctx.cancel_timer("give_up", message.number)
-            for _ in range(self.asked.pop(message.number)):
-                ctx.attempt_failed(operation)  # nobody else can confirm it
-            ctx.reply(operation, Fail("the buyer left"))
+            self._served(ctx, message.number)
+            for _ in range(call.tries):
+                ctx.attempt_failed(call.operation)  # nobody else can confirm it
+            ctx.reply(call.operation, Fail("the buyer left"))
             return
-        self.asked.pop(message.number, None)
-        self.ordered[message.number] = operation, Buy(question.request)
-        thinks = ctx.rng.expovariate(1 / self.config.think_s) if self.config.think_s else 0.0
-        if thinks:
-            ctx.set_timer("thought", round(thinks * SECOND), message.number)
+        call.message = Buy(call.message.request)
+        if self.config.think_s:
+            self._postpone(ctx, call, ctx.rng.expovariate(1 / self.config.think_s))
         else:
-            self.again(ctx, message.number)
-
-    @on_timer("thought")
-    def thought(self, ctx: Context, number: int) -> None:
-        """He wants it."""
-        self.again(ctx, number)
+            self._call(ctx, message.number, call)

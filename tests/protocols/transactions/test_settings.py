@@ -109,6 +109,6 @@ def test_a_repeated_request_does_not_restart_work_s() -> None:
 def test_a_buyer_who_may_abandon_forgets_an_order_that_has_ended() -> None:
     buyer = client("tcc", basket=True, abandons=0.2)
     buyer.request(1, ORDER)
-    assert buyer.node.asked
+    assert buyer.node.open_calls
     buyer.receive("n1", Ended(ORDER.number, "refused"))
-    assert not buyer.node.asked
+    assert not buyer.node.open_calls
