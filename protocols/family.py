@@ -273,6 +273,8 @@ class Family:
             The load begins when all servers have made it.
         quorum: (server config, servers) -> how many servers a leader needs to go on, itself included. None: a majority.
             An election is not needless if faults left the leader fewer.
+        tolerated_crashes: (server config, client config, servers) -> how many servers may crash at once, whichever they
+            are, with every request served after the failover. None: not declared. The conformance battery tests it.
     """
 
     name: str
@@ -334,6 +336,7 @@ class Family:
     replicas_of: Callable[[Any, tuple[str, ...], str], tuple[str, ...]] | None = None
     ready: str = ""
     quorum: Callable[[Any, int], int] | None = None
+    tolerated_crashes: Callable[[Any, Any, int], int] | None = None
 
     def __post_init__(self) -> None:
         if self.server_config is Parameters:

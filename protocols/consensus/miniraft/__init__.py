@@ -10,5 +10,6 @@ family = replace(
     summary="Raft in one file, as the tutorial builds it",
     paper="Ongaro, Ousterhout: In Search of an Understandable Consensus Algorithm, USENIX ATC 2014",
     mutants=MUTANTS,
+    tolerated_crashes=lambda server, client, n: (n - 1) // 2,
     timescale=lambda config: config.election_timeout_s[0],
 )

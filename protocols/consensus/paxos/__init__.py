@@ -28,6 +28,7 @@ family = Family(
     all_to_all=True,
     invariants=invariants,
     mutants=MUTANTS,
+    tolerated_crashes=lambda server, client, n: n - max(quorums(server.phase1_quorum, server.phase2_quorum, n)),
     kinds=REPLICATED,
     undrawn=UNDRAWN,
     leader=leads,

@@ -8,6 +8,7 @@ from .core import View, glance, leads
 from .invariants import invariants
 from .lies import LIES
 from .mutants import MUTANTS
+from .quorum import quorum as quorum_of
 from .server import Server
 
 family = Family(
@@ -21,6 +22,7 @@ family = Family(
     all_to_all=True,
     invariants=invariants,
     mutants=MUTANTS,
+    tolerated_crashes=lambda server, client, n: n - quorum_of(n),
     leader=leads,
     glance=glance,
     applied="executed",

@@ -22,6 +22,7 @@ family = Family(
     all_to_all=True,
     invariants=invariants,
     mutants=MUTANTS,
+    tolerated_crashes=lambda server, client, n: ((server.initial_servers or n) - 1) // 2,
     leader=leads,
     glance=glance,
     applied="applied",

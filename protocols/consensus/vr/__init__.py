@@ -23,6 +23,7 @@ family = Family(
     all_to_all=True,
     invariants=invariants,
     mutants=MUTANTS,
+    tolerated_crashes=lambda server, client, n: (n - 1) // 2,
     kinds=REPLICATED,
     undrawn=UNDRAWN,
     leader=leads,

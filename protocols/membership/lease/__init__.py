@@ -20,6 +20,7 @@ family = Family(
     all_to_all=True,
     invariants=invariants,
     mutants=MUTANTS,
+    tolerated_crashes=lambda server, client, n: (n - 1) // 2,
     leader=lambda view: view.holding,
     timescale=lambda config: config.term_s / 3,
     variants=(

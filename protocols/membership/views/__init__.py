@@ -30,6 +30,7 @@ family = Family(
     all_to_all=True,
     invariants=invariants,
     mutants=MUTANTS,
+    tolerated_crashes=lambda server, client, n: max(0, min((n - 1) // 2, n - server.least)),
     model=lambda server, client, nodes: (*(("register",) if server.delivery == "safe" else ()), AMONG_MEMBERS),
     leader=lambda view: view.orders,
     lives_partitioned=lambda config: False,  # members that do not hear each other throw each other out, again and again

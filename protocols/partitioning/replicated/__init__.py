@@ -18,6 +18,7 @@ family = Family(
     client_config=ClientConfig,
     invariants=invariants,
     mutants=MUTANTS,
+    tolerated_crashes=lambda server, client, n: (min(server.replicas, n) - 1) // 2,
     tolerates=lambda n: (min(n, 3) - 1) // 2,  # any two servers may be two of a group's three
     lives_partitioned=lambda config: False,  # a majority of servers need not hold one of every group
     timescale=lambda config: config.election_timeout_s[0],

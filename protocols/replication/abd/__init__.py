@@ -3,7 +3,7 @@
 from ...family import Family
 from .audits import audits
 from .client import Client
-from .config import ClientConfig, ServerConfig, atomic
+from .config import ClientConfig, ServerConfig, atomic, quorum
 from .invariants import invariants
 from .mutants import MUTANTS
 from .server import Server, View
@@ -35,6 +35,7 @@ family = Family(
     client_config=ClientConfig,
     invariants=invariants,
     mutants=MUTANTS,
+    tolerated_crashes=lambda server, client, n: n - max(quorum(client.read_quorum, n), quorum(client.write_quorum, n)),
     model=claimed,
     allows=allows,
     functions=("read", "write"),

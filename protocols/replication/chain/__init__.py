@@ -40,6 +40,12 @@ def glance(view: View) -> Glance:
 _HASTY = {"lease_s": 0.15, "heartbeat_s": 0.05, "election_timeout_s": (0.1, 0.2)}
 """Most faults of the torture are too short to outlast the default lease."""
 
+def tolerated_crashes(server: ServerConfig, client: ClientConfig, nodes: int) -> int:
+    """The master needs a majority, one member must keep the data, and enough servers must be left for a commit."""
+    length = min(server.length, nodes)
+    return min((min(server.masters, nodes) - 1) // 2, length - 1, nodes - min(server.min_length, length))
+
+
 family = Family(
     name="chain",
     summary="chain replication and CRAQ: writes pass from head to tail, and a Raft group repairs the chain",
@@ -51,6 +57,7 @@ family = Family(
     client_config=ClientConfig,
     invariants=invariants,
     mutants=MUTANTS,
+    tolerated_crashes=tolerated_crashes,
     model=claimed,
     allows=allows,
     reads=lambda server, client, nodes: "any" if server.reads == "any" else "current",

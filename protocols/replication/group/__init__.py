@@ -44,6 +44,7 @@ family = Family(
     all_to_all=True,
     invariants=invariants,
     mutants=MUTANTS,
+    tolerated_crashes=lambda server, client, n: (n - 1) // 2,
     model=of_registers,
     kinds={"transactions": of_transactions},
     allows=allows,

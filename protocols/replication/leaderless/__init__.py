@@ -1,5 +1,7 @@
 """A Dynamo-style replicated store (DeCandia et al., SOSP 2007), with Cassandra's levels and repairs."""
 
+from collections import Counter
+
 from ...family import Family
 from . import required
 from .audits import audits
@@ -9,6 +11,7 @@ from .config import ClientConfig, ServerConfig
 from .invariants import differing, invariants
 from .ledgers import replicas_of
 from .mutants import MUTANTS
+from .places import zone_of
 from .replica import View
 from .server import Server
 
@@ -29,6 +32,18 @@ def lives_partitioned(config: ServerConfig) -> bool:
     )
     found = required.overlap(config.read_level, config.write_level, n) and remembers(config)
     return one_less and (not config.sessions or found)
+
+
+def tolerated_crashes(server: ServerConfig, client: ClientConfig, nodes: int) -> int:
+    """N - max(R, W), because all that crash may be replicas of one key. Sloppy quorums may tolerate more.
+
+    A level that counts by zone has only the replicas of the zone with the fewest.
+    """
+    n = min(server.replicas, nodes)
+    sizes = Counter(zone_of(position, server.zones) for position in range(nodes))
+    in_a_zone = max(1, min(n // len(sizes), *sizes.values()))
+    counted = {level: in_a_zone if required.by_zone(level) else n for level in (client.read_level, client.write_level)}
+    return max(0, min(replicas - required.replies(level, replicas) for level, replicas in counted.items()))
 
 
 def timescale(config: ServerConfig) -> float:
@@ -61,6 +76,7 @@ family = Family(
     client_config=ClientConfig,
     invariants=invariants,
     mutants=MUTANTS,
+    tolerated_crashes=tolerated_crashes,
     model=claimed,
     reads=reads,
     allows=allows,

@@ -5,7 +5,7 @@ from ...retrier import RetrierConfig
 from .audits import audits
 from .claims import allows, claimed, lives_partitioned, reads
 from .client import Client
-from .config import ServerConfig
+from .config import ServerConfig, quorums_of
 from .invariants import invariants, lagging
 from .mutants import MUTANTS
 from .server import Server, View
@@ -28,6 +28,12 @@ def stated(config: ServerConfig) -> tuple[str, ...]:
     )
 
 
+def tolerated_crashes(server: ServerConfig, client: RetrierConfig, nodes: int) -> int:
+    """N - max(R, W), because all that crash may be replicas of one key."""
+    quorums = quorums_of(server, nodes)
+    return quorums.n - max(quorums.read, quorums.write)
+
+
 _BUSY = {"spares": 1, "random_changes": 8, "preload_keys": 12, "preload_bytes": 50, "chunk_bytes": 100}
 
 family = Family(
@@ -41,6 +47,7 @@ family = Family(
     client_config=RetrierConfig,
     invariants=invariants,
     mutants=MUTANTS,
+    tolerated_crashes=tolerated_crashes,
     model=claimed,
     reads=reads,
     allows=allows,
