@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import functools
 import inspect
+from collections.abc import Sequence
 from typing import Annotated, Literal, NamedTuple, get_args, get_type_hints
 
 import msgspec
@@ -29,6 +30,23 @@ Seed = Annotated[int, Within(0, 2**63)] | Literal["per-trial"]
 """Selects what a deployment draws at random once and all nodes must agree on, such as the tokens of a ring.
 
 The harness replaces ``per-trial`` by the trial's seed. That is the default in a sweep or a study without a script."""
+Homes = Annotated[tuple[str, ...], "homes"]
+"""The home server of each client; see :func:`home_of`. On a network with regions, the harness fills it in."""
+
+
+def home_of(client: str, servers: Sequence[str], homes: Homes) -> str:
+    """The server that a client prefers. The clients take the homes in turn, or without any, the servers.
+
+    >>> home_of("c3", ["n1", "n2"], ()), home_of("c3", ["n1", "n2"], ("n1", "n1", "n2"))
+    ('n1', 'n2')
+    """
+    among = homes or sorted(servers, key=lambda name: (len(name), name))
+    return among[(int("0" + "".join(filter(str.isdecimal, client))) - 1) % len(among)]
+
+
+def home_fields(config: type) -> list[str]:
+    """The parameters of a configuration whose type is :data:`Homes`."""
+    return [name for name, hint in _hints(config).items() if hint == Homes]
 
 
 class Parameters(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):

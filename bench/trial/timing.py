@@ -21,6 +21,7 @@ from ..faults.load import Rates, load_changes
 from ..units import nanoseconds
 from . import Trial
 from .durations import Duration, durations, round_trip_s
+from .homes import derived_homes
 from .mutation import brought
 from .params import build_configs, drawn_seeds, largest, own_names
 
@@ -73,6 +74,7 @@ def timing_of(trial: Trial, family: Family) -> Timing:
     params = {**brought(trial.protocol, trial.mutant, trial.params), **own_names(family, trial.params)}
     params |= drawn_seeds(family, params, trial.seed)
     found, trip_s = durations(trial, family, params), round_trip_s(trial)
+    params |= derived_homes(trial, family, params)
     timeouts: dict[str, Any] = {}
     for each, seconds in too_short(trial, found, trip_s):
         if not each.given and accepted(family, {**params, **timeouts, each.name: seconds}, trial.nodes):
@@ -95,8 +97,9 @@ def timing_of(trial: Trial, family: Family) -> Timing:
 
 
 def with_timeouts(trial: Trial, family: Family) -> Trial:
-    """The trial with its derived timeouts and seeds as parameters, for code that builds its own configuration."""
+    """The trial with its derived timeouts, seeds and homes as parameters, for code that builds a configuration."""
     derived = {**drawn_seeds(family, trial.params, trial.seed), **timing_of(trial, family).timeouts}
+    derived |= derived_homes(trial, family, trial.params)
     return msgspec.structs.replace(trial, params={**trial.params, **derived})
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any, ClassVar, get_args
 
 from ..node import Context, Durable, Fail, Info, Ok, on, on_request
+from ..parameters import home_of
 from ..retrier import RetryingClient
 from ..sessions import Evicted
 from .config import ClientConfig
@@ -19,11 +20,10 @@ class Client(RetryingClient):
     config: ClientConfig
 
     def start(self, ctx: Context, durable: Durable) -> None:
-        """Client ``c1`` uses ``n1``, ``c2`` uses ``n2``, and so on in a circle."""
+        """It uses its home server."""
         super().start(ctx, durable)
         self.servers = sorted(ctx.bootstrap, key=lambda name: (len(name), name))
-        number = int("0" + "".join(filter(str.isdecimal, ctx.id)))
-        self.server = self.actor = self.servers[(number - 1) % len(self.servers)]
+        self.server = self.actor = home_of(ctx.id, ctx.bootstrap, self.config.home_servers)
 
     @on_request(*get_args(Query), *get_args(Command))
     def request(self, ctx: Context, operation: int, request: Query | Command) -> None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Annotated, Literal
 
-from ..parameters import Count, Parameters, Within
+from ..parameters import Count, Homes, Parameters, Within
 from ..retrier import RetrierConfig
 from ..sessions import MAX_SESSIONS
 
@@ -98,8 +98,12 @@ class ClientConfig(RetrierConfig, frozen=True, kw_only=True, forbid_unknown_fiel
     """Parameters of a client.
 
     Attributes:
-        retry_s: initial wait in seconds before an unanswered request is sent again. Doubles on each retry, and is
-            extended by up to half at random.
+        retry_s: initial wait in seconds before an unanswered request is sent again. Doubles while no answer comes, and
+            is then extended by up to half at random.
         retry_cap_s: the wait between retries stops doubling at this many seconds.
         operation_timeout_s: seconds after which the client gives up on an operation; its outcome is then unknown.
+        home_servers: the home server of each client, in turn. By default c1 has n1, c2 has n2 and so on, unless a
+            server in another region is nearer to it.
     """
+
+    home_servers: Homes = ()

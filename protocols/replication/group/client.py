@@ -6,6 +6,7 @@ from typing import Any, ClassVar
 
 from ...inward import Answered
 from ...node import Context, Durable, Fail, Ok, on, on_request
+from ...parameters import home_of
 from ...requests import Balances, Cas, Read, Transaction, Transfer, Write
 from ...retrier import RetryingClient, Transmit
 from ...retry_policy import in_turn
@@ -21,10 +22,9 @@ class Client(RetryingClient):
     config: ClientConfig
 
     def start(self, ctx: Context, durable: Durable) -> None:
-        """Clients are spread over the members by their number, as they are over a network's regions."""
+        """It takes its own member for the primary, until it is redirected."""
         super().start(ctx, durable)
-        place = int("0" + "".join(filter(str.isdecimal, ctx.id))) - 1
-        self.home = self.primary = ctx.bootstrap[place % len(ctx.bootstrap)]
+        self.home = self.primary = home_of(ctx.id, ctx.bootstrap, self.config.home_servers)
         self.redirected: dict[int, bool] = {}  # by operation: whether its last try has followed a hint
 
     @on_request(Read, Write, Cas, Transaction, Transfer, Balances)

@@ -6,7 +6,7 @@ import math
 from typing import Annotated, Any, Literal, NamedTuple
 
 from ...consensus.raft import RaftConfig
-from ...parameters import Count, Delay, Parameters, Seconds, Within
+from ...parameters import Count, Delay, Homes, Parameters, Seconds, Within
 from ...retrier import RetrierConfig
 
 Consistency = Literal["EVENTUAL", "BEFORE_ON_PRIMARY_FAILOVER", "BEFORE", "AFTER", "BEFORE_AND_AFTER"]
@@ -145,13 +145,15 @@ class ClientConfig(RetrierConfig, frozen=True, kw_only=True, forbid_unknown_fiel
     Attributes:
         group_replication_single_primary_mode: same as the server parameter of that name.
         read_from: where read-only transactions go in single-primary mode: to the ``primary``, or to the client's own
-            ``member`` (c1 has n1, c2 has n2, and so on). In multi-primary mode all go to its own member.
-        retry_s: initial wait in seconds before an unanswered transaction is sent to the next member. Doubles on each
-            retry, and is extended by up to half at random. An aborted transaction is not retried.
-        retry_cap_s: the wait between retries stops doubling at this many seconds. A client also avoids its own member
-            for so long after that has not answered.
+            ``member`` (its home server). In multi-primary mode all go to its own member.
+        retry_s: initial wait in seconds before an unanswered transaction is sent to the next member. Doubles while no
+            answer comes, and is then extended by up to half at random. An aborted transaction is not retried.
+        retry_cap_s: the wait between retries stops doubling at this many seconds.
         operation_timeout_s: seconds after which the client gives up on a transaction; its outcome is then unknown.
+        home_servers: the home server of each client, in turn. By default c1 has n1, c2 has n2 and so on, unless a
+            server in another region is nearer to it.
     """
 
     group_replication_single_primary_mode: bool = True
     read_from: Literal["primary", "member"] = "primary"
+    home_servers: Homes = ()

@@ -6,6 +6,7 @@ from typing import Any, ClassVar
 
 from ...caller import Call, Caller
 from ...node import Context, Durable, Fail, Info, Ok, on, on_request, on_timer
+from ...parameters import home_of
 from ...partitioning.ring import Ring, natural
 from ...requests import Delete, Read, Write
 from ...retry_policy import in_turn
@@ -47,8 +48,7 @@ class Client(Caller[Pending]):
         self.servers = tuple(sorted(ctx.bootstrap, key=natural))
         self.ring: Ring = ring_of(self.servers, config.vnodes, config.zones, config.token_seed)
         self.n = min(config.replicas, len(self.servers))
-        number = natural(ctx.id)[1]
-        self.near = (number - 1) % len(self.servers) if number > 0 else ctx.rng.randrange(len(self.servers))
+        self.near = self.servers.index(home_of(ctx.id, ctx.bootstrap, self.config.home_servers))
         zone = zone_of(self.near, config.zones)
         self.local = tuple(each for at, each in enumerate(self.servers) if zone_of(at, config.zones) == zone)
         self.early: dict[int, Pending] = {}  # writes that wait for the time of their stamps

@@ -9,7 +9,7 @@ import msgspec
 from ...membership.heartbeat.config import DetectorConfig
 from ...membership.heartbeat.phi import timeout_exponential
 from ...node import SECOND
-from ...parameters import Seed
+from ...parameters import Homes, Seed
 from . import levels
 
 Conflict = Literal["lww", "vv", "dvv"]
@@ -190,15 +190,17 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
             LOCAL_ONE, LOCAL_QUORUM or EACH_QUORUM. Writes also accept ANY, for which a hint is enough.
         sessions: whether a client carries session tokens, so that it reads its own writes and never an older version
             than it has read.
-        routing: which server a client asks first: random (any server), token (a replica of the key), outside (a server
-            that is not a replica), or near (server i for client i, wrapping around).
+        routing: which server a client asks first: random (any server; at a LOCAL level, any in the zone of its home
+            server), token (a replica of the key), outside (a server that is not a replica), or near (its home server).
         grain_s: resolution of a client's wall-clock timestamps, in seconds (with lww).
         deletes: share of a client's writes that are turned into deletes, in any workload.
         cart: whether a key holds a set, as in Dynamo's shopping cart (section 4.4). A write adds its value to the set
             that the client has read, and a read merges siblings by union.
         operation_timeout_s: seconds after which a client gives up on an operation.
-        retry_s: initial wait in seconds before an unanswered request is sent to another server. Doubles on each retry,
-            up to 4 times this value.
+        home_servers: the home server of each client, in turn. By default c1 has n1, c2 has n2 and so on, unless a
+            server in another region is nearer to it.
+        retry_s: initial wait in seconds before an unanswered request is sent to another server. Doubles while no answer
+            comes, up to 8 times this value.
         clock: where timestamps come from, with lww. wall: the wall clock. lamport: a counter that continues from what
             the client has read. hlc: the later of the wall clock and what it has read. truetime: the latest possible
             time, and the write is sent once that has surely passed.
@@ -222,6 +224,7 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     clock: Clock = "wall"
     max_offset_s: float = 0.5
     token_seed: Seed = 0
+    home_servers: Homes = ()
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be, alone or in a cluster of ``nodes``."""

@@ -8,6 +8,7 @@ from typing import Any, ClassVar
 
 from ...clocks import vectors
 from ...node import Context, Durable, Ok, on, on_request
+from ...parameters import home_of
 from ...requests import Read, Write
 from ...retrier import RetryingClient
 from ...retry_policy import in_turn
@@ -29,10 +30,10 @@ class PositionClient(RetryingClient):
     config: ClientConfig
 
     def start(self, ctx: Context, durable: Durable) -> None:
-        """Client k begins at replica k, which is in its own region if there is a replica in each."""
+        """It begins at its home server."""
         super().start(ctx, durable)
         self.position: vectors.Vector = durable.get("position", ())
-        self.home = (int(ctx.id[1:]) - 1) % len(ctx.bootstrap)
+        self.home = ctx.bootstrap.index(home_of(ctx.id, ctx.bootstrap, self.config.home_servers))
 
     def move(self, ctx: Context, replica: int) -> None:
         """Send further operations to that replica."""

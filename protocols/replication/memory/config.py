@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ...parameters import Count, Parameters, Seconds, Share
+from ...parameters import Count, Homes, Parameters, Seconds, Share
 from ...retrier import RetrierConfig
 from ...sessions import MAX_SESSIONS
 
@@ -37,12 +37,14 @@ class ClientConfig(RetrierConfig, frozen=True, kw_only=True, forbid_unknown_fiel
     """Parameters of a client.
 
     Attributes:
-        retry_s: initial wait in seconds before an unanswered request is sent to the same replica again. Doubles on each
-            retry, and is extended by up to half at random.
+        retry_s: initial wait in seconds before an unanswered request is sent to the same replica again. Doubles while
+            no answer comes, and is then extended by up to half at random.
         retry_cap_s: the wait between retries stops doubling at this many seconds.
         operation_timeout_s: seconds after which the client gives up on an operation; its outcome is then unknown.
-        failover: whether a client moves to the next replica when it has given up on an operation. If not, it waits for
-            its own replica to return.
+        home_servers: the home server of each client, in turn. By default c1 has n1, c2 has n2 and so on, unless a
+            server in another region is nearer to it.
+        failover: whether a client moves to the next replica when it has given up on an operation or lost its
+            connection, until its own serves a read again. If not, it waits for its own replica to return.
         move_share: probability that a client moves to a random replica before an operation, as behind a load balancer.
             The operation waits until that replica has all that the client has written and read.
     """
@@ -50,3 +52,4 @@ class ClientConfig(RetrierConfig, frozen=True, kw_only=True, forbid_unknown_fiel
     operation_timeout_s: Seconds = 1.0
     failover: bool = True
     move_share: Share = 0.0
+    home_servers: Homes = ()

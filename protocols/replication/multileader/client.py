@@ -5,13 +5,14 @@ from __future__ import annotations
 from typing import Any, ClassVar
 
 from ...node import Context, Durable, Ok, on, on_request
+from ...parameters import home_of
 from ...requests import Delete, Read, Write
 from ...requests.snapshots import Extend, Snapshot
 from ...retrier import RetryingClient
 from ...sessions import Evicted
 from .config import ClientConfig
 from .messages import READS, TYPED, Answer, Ask, Request
-from .topology import home, in_order, local
+from .topology import home, in_order
 
 
 class Client(RetryingClient):
@@ -25,7 +26,7 @@ class Client(RetryingClient):
         """Find the leader of this site."""
         super().start(ctx, durable)
         self.servers = in_order(ctx.bootstrap)
-        self.local = local(ctx.id, self.servers)
+        self.local = home_of(ctx.id, ctx.bootstrap, self.config.home_servers)
 
     @on_request(Read, Write, Delete, Extend, Snapshot, *TYPED)
     def request(self, ctx: Context, operation: int, request: Request) -> None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Annotated, Literal
 
-from ...parameters import Count, Parameters, Seconds, Within
+from ...parameters import Count, Homes, Parameters, Seconds, Within
 from ...retrier import RetrierConfig
 from ...sessions import MAX_SESSIONS
 
@@ -83,16 +83,19 @@ class ServerConfig(Parameters, frozen=True, kw_only=True, forbid_unknown_fields=
 
 
 class ClientConfig(RetrierConfig, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """Parameters of a client. Client c1 belongs to leader n1, c2 to n2, and so on in a circle; it always reads there.
+    """Parameters of a client. Its own leader is its home server, and it always reads there.
 
     Attributes:
         writes_at: where a client writes: at its own leader (local), at the home leader of the key, chosen by hash
             (home), or at the first server (first), which is a single leader without failover. The last two avoid
             conflicts, but a write then waits for a distant leader, and stalls while that leader is unreachable.
-        retry_s: initial wait in seconds before an unanswered request is sent again. Doubles on each retry, and is
-            extended by up to half at random.
+        retry_s: initial wait in seconds before an unanswered request is sent again. Doubles while no answer comes, and
+            is then extended by up to half at random.
         retry_cap_s: the client's wait stops doubling at this many seconds.
         operation_timeout_s: seconds after which the client gives up on an operation; its outcome is then unknown.
+        home_servers: the home server of each client, in turn. By default c1 has n1, c2 has n2 and so on, unless a
+            server in another region is nearer to it.
     """
 
     writes_at: Literal["local", "home", "first"] = "local"
+    home_servers: Homes = ()

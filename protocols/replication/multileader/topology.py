@@ -31,15 +31,6 @@ def peers(name: str, servers: Sequence[str], topology: Topology) -> list[str]:
     return [each for each in dict.fromkeys(servers) if each != name]
 
 
-def local(client: str, servers: Sequence[str]) -> str:
-    """The leader of a client's own site.
-
-    >>> local("c3", ["n1", "n2"])
-    'n1'
-    """
-    return servers[(int("0" + "".join(filter(str.isdecimal, client))) - 1) % len(servers)]
-
-
 def home(key: str, servers: Sequence[str]) -> str:
     """The one leader that writes this key where conflicts are avoided."""
     return servers[crc32(key.encode()) % len(servers)]
