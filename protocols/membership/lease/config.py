@@ -78,7 +78,8 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
 
     Attributes:
         operation_timeout_s: seconds after which a client gives up on an operation.
-        retry_s: seconds without an answer after which a client looks for the holder again.
+        retry_s: seconds without an answer after which a client looks for the holder again. Doubles after each round of
+            all servers, up to 8 times this value.
         backoff_s: seconds (with jitter) before a client asks the next server who holds the lease.
     """
 

@@ -80,7 +80,8 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
 
     Attributes:
         operation_timeout_s: seconds after which a client gives up on an operation.
-        retry_s: seconds without an answer after which a client tries another server.
+        retry_s: seconds without an answer after which a client tries another server. Doubles after each round of all
+            servers, up to 8 times this value.
         backoff_s: seconds before a client tries another server after one has answered that it does not order messages.
     """
 

@@ -82,7 +82,8 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         hot: number of keys, from k0, that are salted. 0 means all.
         cache_ttl_s: seconds for which a client serves a record from its cache. 0 turns the cache off.
         operation_timeout_s: seconds after which a client gives up on an operation.
-        ask_again_s: seconds after which a client retries with every server that has not answered.
+        ask_again_s: seconds after which a client retries with every server that has not answered. Doubles while no
+            answer comes, up to 8 times this value.
         backoff_s: seconds (with jitter) before a client repeats a lookup that the index could not answer yet.
     """
 

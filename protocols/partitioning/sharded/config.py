@@ -112,8 +112,8 @@ class ClientConfig(RetrierConfig, frozen=True, kw_only=True, forbid_unknown_fiel
     Attributes:
         preset, routing, proxies, placement, partitions, initial, max_pending, max_forwards, backoff_s: same as the
             server parameter of that name.
-        retry_s: initial wait in seconds before an unanswered request is sent again, through the next router. Doubles on
-            each retry, and is extended by up to half at random.
+        retry_s: initial wait in seconds before an unanswered request is sent again, through the next router. Doubles
+            while no answer comes, and is then extended by up to half at random.
         retry_cap_s: the wait between retries stops doubling at this many seconds.
         operation_timeout_s: seconds after which the client gives up on an operation; its outcome is then unknown.
     """

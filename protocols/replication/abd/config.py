@@ -35,7 +35,8 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         fast_reads: whether a read skips the write-back when a write quorum of its answers already has the newest
             version.
         operation_timeout_s: seconds after which a client gives up on an operation.
-        retry_s: seconds after which a client asks again the servers that have not answered.
+        retry_s: seconds after which a client asks again the servers that have not answered. Doubles while no answer
+            comes, up to 8 times this value.
     """
 
     read_quorum: int = 0

@@ -205,8 +205,8 @@ class ClientConfig(Parameters, frozen=True, kw_only=True, forbid_unknown_fields=
             in-sync replica has it.
         enable_idempotence: whether a leader recognises a record that is sent again, and stores it once. As in Kafka,
             it applies only with ``acks=all``.
-        retry_backoff_s: initial wait in seconds before a refused request is sent again, and before a client that has
-            no answer asks who leads. Doubles on each retry.
+        retry_backoff_s: initial wait in seconds before a refused request is sent again, and before a client that has no
+            answer asks who leads. Doubles while no answer comes.
         retry_backoff_cap_s: the wait between retries stops doubling at this many seconds (Kafka's
             ``retry.backoff.max.ms``).
         request_timeout_s: seconds after which an unanswered request is sent to the same leader again. With ``acks=0``,

@@ -117,5 +117,6 @@ def test_a_stale_read_beyond_the_bound_is_told_as_such_or_is_a_figure() -> None:
 
 
 def test_a_mistake_within_the_bound_is_not_blamed_on_clocks() -> None:
-    result, _ = run_trial(torture("mvcc", 1, "no-uncertainty-restart", extremes=()))
+    results = (run_trial(torture("mvcc", seed, "no-uncertainty-restart", extremes=()))[0] for seed in range(1, 20))
+    result = next(each for each in results if each.violations)
     assert verdict_line(result).plain == "INVALID"

@@ -231,11 +231,11 @@ class ClientConfig(RetrierConfig, frozen=True, kw_only=True, forbid_unknown_fiel
         data_nodes: same as the server parameter of that name.
         read_from: where reads go; MongoDB's read preference. primary. secondary: a random replica each time. any: a
             random server with data. sticky: one replica, until it fails to answer. nearest: the server with data that
-            answered first. A read that is not answered is retried at the primary and elsewhere in turn.
+            answered first. A read that is not answered is retried at the other servers in turn, including the primary.
         session: which guarantee a client's token gives its reads: none, read-your-writes, monotonic-reads, or causal
             for both.
         retry_s: initial wait in seconds before an unanswered request is sent again and the primary is looked up.
-            Doubles on each retry, and is extended by up to half at random.
+            Doubles while no answer comes, and is then extended by up to half at random.
         retry_cap_s: the wait between retries stops doubling at this many seconds.
         operation_timeout_s: seconds after which the client gives up on an operation; its outcome is then unknown.
     """
