@@ -123,12 +123,14 @@ SIZE = Size()
 
 
 class SizePerSecond(Finite):
-    """Bytes per second: a number, or a size such as ``10MB`` or ``10MB/s``."""
+    """Bytes per second: a number, a size such as ``10MB`` or ``10MB/s``, or bits as in ``100Mbit`` and ``1Gbps``."""
 
     name = "size"
 
     def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> float:
         """Read it, or say that it is none."""
+        if bits := re.fullmatch(r"([\d.]+\s*(?i:[kmg]i?)?)(?:(?i:bits?(?:/s|/sec)?)|bps|b/s)", str(value).strip()):
+            return SIZE.convert(f"{bits[1]}B", param, ctx) / 8
         if isinstance(value, str) and re.fullmatch(r"[\d.]+\s*[A-Za-z/]+", value.strip()):
             return float(SIZE.convert(value.strip().removesuffix("/s"), param, ctx))
         return super().convert(value, param, ctx)

@@ -14,6 +14,7 @@ from protocols.parameters import PER_TRIAL
 from ..errors import UsageError, unknown_name
 from ..faults.notation import exact_duration
 from ..faults.placeholders import FAULT
+from ..network.measured import file_of
 from ..results.grid import UNUSED, listed
 from ..results.grid import split as split
 from ..sweep.faults import FaultAxes
@@ -51,6 +52,8 @@ NO_PLACEHOLDERS = (
 )  # fmt: skip
 """Released: no placeholder may have the name of these options. None is ever added here: any other option, and any
 parameter, gives way to a placeholder of its name."""
+FILES = ("network", "latency", "client_latency")
+"""The options that may name a file of measurements."""
 LOAD = "load."
 """Goes before an option whose name is also that of a parameter, as in ``load.keys``."""
 SEED = "{seed}"
@@ -289,6 +292,10 @@ class Subject:
                 given[option] = _typed(name, value) if name.endswith("_s") else value
         if not given.get("torture"):  # that draws its own parameters
             params += self._own_draws(protocol, params)
+        if any(self.varied.get(name) in FILES for name in varied) and not any(
+            file_of(given.get(name) or "") for name in FILES
+        ):
+            given.pop("trace_order", None)  # it is meant for the cells that have a file
         given = self._with_faults(given, point)
         options = RunOptions(protocol=self.names[protocol], param=tuple(params), **given)
         return self._build(vars(options), self._sizes_differ(varied))

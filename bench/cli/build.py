@@ -24,6 +24,7 @@ from ..hunt.torture import torture
 from ..network.latency import Latency, parse_latency
 from ..network.measured import file_of, is_file, logged_network, network_of, read_latency
 from ..network.spec import Network
+from ..network.stretches import WORST, from_worst
 from ..network.telling import shortest_round_trip
 from ..run import check_schedule, prepare
 from ..runtime.calibration import check_service, kept
@@ -410,6 +411,8 @@ def build_trial(options: RunOptions) -> Trial:
     if options.liveness and trial.derives_liveness:
         trial = msgspec.structs.replace(trial, default_liveness=None)
     trial.validate()
+    if options.trace_order == WORST:
+        trial = msgspec.structs.replace(trial, network=from_worst(trial.network, trial.warmup, trial.duration))
     _check_rest(trial)
     if options.mutant is not None:
         params = {**find_mutant(family, options.mutant).params, **params}

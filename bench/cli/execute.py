@@ -18,6 +18,7 @@ from ..literal import print_json
 from ..network.placement import placement
 from ..network.telling import told
 from ..platforms import require_linux
+from ..report.log_coverage import run_notes
 from ..run import prepare, real_system, run_trial
 from ..runtime.calibration import keep as keep_floor
 from ..runtime.conventions import is_users
@@ -121,7 +122,7 @@ def execute(
         derived = (*notes(trial, family), *caveats(trial, family), *stated(trial, family), *_of_system(trial))
         derived += programs.notes(trial)
         where = filter(None, [placement(trial.network, trial.nodes, trial.workload.clients)])
-        read = (*told(trial.network), *where, *input_notes(vars(options)))
+        read = (*told(trial.network), *where, *input_notes(vars(options)), *run_notes(trial))
         for doubt in (*read, *_long(options), *doubts(trial), *derived, *filter(None, [announcement([trial])])):
             console(to_stderr=True).print(f"note: {doubt}", soft_wrap=True, highlight=False)
     folder: Path | None = None

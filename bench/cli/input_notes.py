@@ -6,7 +6,16 @@ from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-from ..network.measured import doubts_about, is_file, logged_network, network_notes, network_of, read_latency
+from ..network.measured import (
+    doubts_about,
+    is_file,
+    latency_fit,
+    logged_network,
+    network_fit,
+    network_notes,
+    network_of,
+    read_latency,
+)
 from .workload_file import given_names, workload_notes
 
 
@@ -31,13 +40,16 @@ def _about(name: str, text: str, order: str | None, loss_given: bool) -> Iterato
             return
         if name == "latency":
             yield f"{text} has several links, so it is read as a network, as with --network."
-        yield from notes
+        yield from (*notes, *network_fit(text, used))
         regions = network_of(text, used).regions
         links = [] if regions is None else regions.logged()
         if order not in (None, "random") and not any(each.trace for each in links):
             yield f"--trace-order {order} has no effect on a network without an outage: delays are drawn at random."
     elif is_file(text):
+        yield from latency_fit(Path(text), used)
         yield from (f"{doubt.removesuffix('.')}." for doubt in doubts_about(Path(text), used))
+        if order in ("shifted", "worst") and read_latency(Path(text), used).trace is None:
+            yield f"--trace-order {order} has no effect without one host's timed pings: delays are drawn at random."
         links = [read_latency(Path(text), used)] if loss_given else []
     else:
         return

@@ -173,8 +173,9 @@ _OPTIONS = (
     option(
         NETWORK,
         "--trace-order",
-        metavar="time|shifted|random",
-        help="Replay a timed latency trace in order, from a random offset, or sample from it.  [default: time]",
+        metavar="time|shifted|worst|random",
+        help="Replay a timed latency trace from its beginning, a random offset or its worst stretch, or sample from "
+        "it.  [default: time]",
     ),
     option(NETWORK, "--loss", type=NUMBER, help="Probability that a message is lost.  [default: 0]"),
     option(NETWORK, "--duplication", type=NUMBER, help="Probability that a message arrives twice.  [default: 0]"),
@@ -190,7 +191,8 @@ _OPTIONS = (
         NETWORK,
         "--bandwidth",
         type=SIZE_PER_SECOND,
-        help="Bytes per second, as in 10MB, per link and direction; 0 is no limit.  [default: 0]",
+        help="Bytes per second, as in 10MB, or bits, as in 100Mbit, per link and direction; "
+        "0 is no limit.  [default: 0]",
     ),
     option(NETWORK, "--clock-offset", metavar="TIME", help="Wall clocks start within +-TIME (sim).  [default: 0]"),
     option(

@@ -13,6 +13,7 @@ from ..execution.preloads import announcement
 from ..explanation import check_explainable
 from ..metrics.longest_outage import outages_text
 from ..report import sharing
+from ..report.log_coverage import run_notes
 from ..report.schedule import remarks
 from ..report.setup import differing_loads, placements
 from ..results.table import Cell, Column, Table
@@ -97,7 +98,7 @@ def run_beside(
     out.print(table, soft_wrap=True)
     if any(map(is_program, names)):
         out.print(programs.ALIKE)
-    said = (*placements(wanted), *input_notes(given), *differing_loads(wanted))
+    said = (*placements(wanted), *input_notes(given), *run_notes(wanted[0]), *differing_loads(wanted))
     said += tuple(sharing.cautions([(subject(result.spec), [result]) for result in results]))
     for sentence in (*said, *remarks(results)):
         out.print(sentence, markup=False, soft_wrap=True)

@@ -84,12 +84,14 @@ class Trace(msgspec.Struct, frozen=True, omit_defaults=True):
         length: ns after which the trace begins anew.
         outages: (from, until) in ns: what is sent then is lost.
         shifted: the trial's seed draws where it begins.
+        start: where it begins otherwise, in ns.
     """
 
     times: tuple[int, ...]
     length: int
     outages: tuple[tuple[int, int], ...] = ()
     shifted: bool = False
+    start: int = 0
 
 
 class Empirical(msgspec.Struct, frozen=True, tag="empirical", omit_defaults=True):

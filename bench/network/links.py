@@ -9,6 +9,7 @@ from collections import Counter
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
+from functools import cached_property
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -16,27 +17,37 @@ from msgspec.structs import replace
 from ..errors import UsageError
 from ..units import listed
 from .aggregates import aggregate_above, aggregate_in, aggregate_of_pings
+from .batches import Batch, pooled
+from .fit_notes import Known, known_of
 from .latency import Empirical
-from .losses import Losses, is_about_loss, losses_in, zero_is_loss
+from .losses import Losses, is_about_loss, losses_in, sent_in, zero_is_loss
 from .quantities import unit_in_title, unit_of, words
-from .spread import MEAN, MEDIAN, Statistic, Statistics, in_order, statistic_in, usable
+from .round_trips import MOST_DELAYS
+from .spread import DEVIATION, MEAN, MEDIAN, Statistic, Statistics, in_order, statistic_in, usable
 from .tables import ONE_WAY, Table, ends_of, has_unit, is_lost, total_in, was_lost, ways
 from .traces import (
     LONGEST_TRACE,
+    MOST_SAMPLES,
     clocks_in,
+    delays_of,
     drawn,
+    each_way,
     gap_in,
+    has_changes,
     hidden_outage,
     longest_silence,
     pings_of_rows,
     replayed,
     times_in,
+    trips_of,
 )
 
 MIDDLES = (frozenset(("median", "p50", "50th", "med")), frozenset(("avg", "average", "mean")))
 """Of several columns of round trips, such as min, avg and max, that with the middle counts."""
 REPEATS = 3
 """A table without times is a log if it has so many rows of one pair. Two are more likely a mistake."""
+MOST_LOGGED = 100_000
+"""Delays of all links together, as long as each keeps 1,000: every trial carries them."""
 
 Pair = tuple[str, str]
 
@@ -59,6 +70,7 @@ class Measured:
         silent: the pairs whose pings were all lost.
         summaries: of a table that has no single pings, what it says about each pair.
         notes: sentences about what was taken from the file, and what was not.
+        known: what was measured of each pair that has ``delays``.
     """
 
     names: tuple[str, ...]
@@ -68,6 +80,7 @@ class Measured:
     silent: frozenset[Pair] = frozenset()
     summaries: dict[Pair, Summary] = field(default_factory=dict)
     notes: list[str] = field(default_factory=list)
+    known: dict[Pair, Known] = field(default_factory=dict)
 
 
 def is_log(table: Table) -> bool:
@@ -147,6 +160,10 @@ class _Rows:
     def directed(self) -> bool:
         return self.factor == 2
 
+    @cached_property
+    def most_delays(self) -> int:
+        return min(MOST_DELAYS, max(MOST_SAMPLES, MOST_LOGGED // len(self.names) ** 2))
+
     def links(self, merged: bool) -> dict[Pair, list[int]]:
         """The numbers of each pair's rows. ``merged``: with those of the other direction, where that is the same."""
         found: dict[Pair, list[int]] = {}
@@ -165,11 +182,12 @@ def _of_pings(rows: _Rows, order: str) -> tuple[Measured, list[int]]:
     pings, zeros = pings_of_rows(rows.values, rows.factor, times, links, rows.losses.shares)
     every = {pair: [pings[row] for row in own] for pair, own in rows.links(merged=True).items()}
     trips = {pair: kept for pair, own in every.items() if (kept := [each.rtt for each in own if each.rtt is not None])}
-    in_time = times is not None and order != "random" and len(pings) <= LONGEST_TRACE and longest_silence(pings) > 0
+    has_outage = longest_silence(pings) > 0 or has_changes(pings)
+    in_time = times is not None and order != "random" and len(pings) <= LONGEST_TRACE and has_outage
     delays = {
         pair: replayed(every[pair], order == "shifted", origin=0.0)
         if in_time and len({each.sent for each in every[pair]}) > 1
-        else drawn(every[pair])
+        else drawn(every[pair], directed=rows.directed, most=rows.most_delays)
         for pair in trips
     }
     length = max((each.trace.length for each in delays.values() if each.trace), default=0)
@@ -177,15 +195,16 @@ def _of_pings(rows: _Rows, order: str) -> tuple[Measured, list[int]]:
         loss = 1 - (1 - each.loss) ** 2 if rows.directed and each.loss else each.loss
         delays[pair] = Empirical(each.samples, round(loss, 15), each.trace and replace(each.trace, length=length))
     name = rows.table.header.cells[rows.place]
-    taken = f"The column {name} gives {'one-way delays' if rows.directed else 'round trips, which are halved'}."
+    taken = f"The column {name} gives {'one-way delays' if rows.directed else 'round trips'}."
     notes = [taken, *zeros, *gap_in(pings), *(() if in_time else hidden_outage(pings, "random"))]
     rtt = {pair: round(statistics.median(each) * 1e9) for pair, each in trips.items()}
     found = Measured(rows.names, rtt, rows.directed, delays, frozenset(every.keys() - rtt.keys()), notes=notes)
+    found.known.update({pair: known_of(trips_of(every[pair])) for pair in trips})
     return found, clocks_in(rows.table, rows.place) if in_time else []
 
 
 def _of_statistics(rows: _Rows, log: bool) -> tuple[Measured, list[int]]:
-    """Rows that each sum up many pings, and the further columns that they used. Of a log, the median row counts."""
+    """Rows that each sum up many pings, and the further columns that they used."""
     header = rows.table.header.cells
     typical: Statistic = MEAN if statistic_in(header[rows.place]) == MEAN else MEDIAN
     places = {name: at for at, title in enumerate(header) if (name := statistic_in(title)) is not None}
@@ -194,13 +213,15 @@ def _of_statistics(rows: _Rows, log: bool) -> tuple[Measured, list[int]]:
     links = rows.links(merged=log)
     found = Measured(rows.names, {}, rows.directed)
     odd: list[Pair] = []
+    pools = log and {MEAN, 1.0} <= places.keys() <= {0.0, MEAN, 1.0, DEVIATION}
+    sent = sent_in(rows.table)
     for pair, own in links.items():
         zeros = log and zero_is_loss([rows.values[row] for row in own])
         answered = [row for row in own if rows.values[row] or (rows.values[row] == 0 and not zeros)]
         if not answered:
             continue
         given = {
-            name: round(statistics.median(values)) * rows.factor
+            name: _of_all_rows(name, values) * rows.factor
             for name, column in columns.items()
             if (values := [value for row in answered if (value := column[row]) is not None])
         }
@@ -211,15 +232,39 @@ def _of_statistics(rows: _Rows, log: bool) -> tuple[Measured, list[int]]:
         # A row without a round trip in a log is a period in which all was lost.
         shares = [rows.losses.shares[row] for row in answered] + [1.0] * (len(own) - len(answered)) * log
         found.summaries[pair] = Summary(tuple(usable(given).items()), statistics.fmean(shares))
+        if pools and (batches := _batches(rows, columns, answered, sent)):
+            trips, loss = [each * rows.factor for each in pooled(batches)], found.summaries[pair].loss
+            samples = delays_of(trips, rows.most_delays, directed=rows.directed)
+            found.delays[pair] = Empirical(samples, loss if rows.directed else each_way(loss))
+            found.known[pair] = known_of(trips, single=False)
     used = sorted({places[name] for each in found.summaries.values() for name, _ in each.statistics} | {rows.place})
     found.notes.append(f"Delays are {'fitted to' if len(used) > 1 else 'from'} {listed([header[at] for at in used])}.")
     if log:
-        found.notes.append("Of each pair's rows the median counts, and a row without a round trip counts as lost.")
+        counts = "Each pair's rows are pooled" if found.delays else "Of each pair's rows the median counts"
+        found.notes.append(f"{counts}, and a row without a round trip counts as lost.")
     if odd:
         more = f" and {len(odd) - 1} more" * (len(odd) > 1)
         found.notes.append(f"The statistics of {' to '.join(odd[0])}{more} contradict each other, so only one is used.")
     lost = {pair for pair, own in links.items() if log or any(rows.losses.shares[row] == 1 for row in own)}
     return dataclasses.replace(found, silent=frozenset(lost - found.rtt.keys())), used
+
+
+def _of_all_rows(name: Statistic, values: Sequence[int]) -> int:
+    return min(values) if name == 0 else max(values) if name == 1 else round(statistics.median(values))
+
+
+def _batches(
+    rows: _Rows, columns: dict[Statistic, list[int | None]], own: Sequence[int], sent: Sequence[float]
+) -> list[Batch]:
+    """Those of these rows whose mean lies between their extremes."""
+    found = []
+    for row in own:
+        least, mean, most, deviation = (
+            columns[name][row] if name in columns else None for name in (0.0, MEAN, 1.0, DEVIATION)
+        )
+        if mean is not None and most is not None and (least or 0) <= mean <= most:
+            found.append(Batch(least, mean, most, round(sent[row] * (1 - rows.losses.shares[row])), deviation))
+    return found
 
 
 def _column(rows: _Rows, place: int) -> list[int | None]:

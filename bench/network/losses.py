@@ -34,12 +34,7 @@ def is_about_loss(name: str) -> bool:
 def losses_in(table: Table, *, single: bool) -> Losses:
     """From a column of shares, or else from counts. ``single``: each row is one ping, so 1 may flag it as lost."""
     header = table.header.cells
-
-    def find(names: frozenset[str]) -> int | None:
-        fitting = (at for at, name in enumerate(header) if (rest := set(words(name)) - _OF_PINGS) and rest <= names)
-        return next((at for at in fitting if _values(table, at) is not None), None)
-
-    sent, received, lost = find(_SENT), find(_RECEIVED), find(_LOST | {"count"})
+    sent, received, lost = (_counts(table, names) for names in (_SENT, _RECEIVED, _LOST | {"count"}))
     for place, name in enumerate(header):
         if is_about_loss(name) and (found := _shares(table, place)):
             return found
@@ -57,6 +52,18 @@ def losses_in(table: Table, *, single: bool) -> Losses:
     ):
         return Losses(flags, (lost,))
     return Losses([0.0] * len(table.rows))
+
+
+def sent_in(table: Table) -> list[float]:
+    """How many pings each row stands for; 0 if no column says it."""
+    place = _counts(table, _SENT)
+    return (None if place is None else _values(table, place)) or [0.0] * len(table.rows)
+
+
+def _counts(table: Table, names: frozenset[str]) -> int | None:
+    header = table.header.cells
+    fitting = (at for at, name in enumerate(header) if (rest := set(words(name)) - _OF_PINGS) and rest <= names)
+    return next((at for at in fitting if _values(table, at) is not None), None)
 
 
 def _shares(table: Table, place: int) -> Losses | None:

@@ -28,26 +28,35 @@ Servers are placed in the regions in turn, and then the clients. ``FILE:London+F
 this order; the other pairs may then be missing, and a row of a matrix needs no column. A word that only one label
 has, such as ``us-east-1``, stands for that label.
 
-A table of pairs is a log if it repeats a pair and has a column ``time``, or has a pair three times. Each message on a
-link then takes half of one of that pair's round trips at random, and the pair's unanswered pings are its loss. If a
+A table of pairs is a log if it repeats a pair and has a column ``time``, or has a pair three times. Each link's delays
+are then fitted to that pair's round trips, and the pair's unanswered pings are its loss. If a
 link has an outage, all links are replayed in their order instead, each with its own outages. Of a log of averages, each
-pair's median counts. ``--latency`` reads a log of several links as a network too, if it has every pair.
+pair's median counts; rows that also have a maximum are pooled, so that the slow ones give the tail.
+``--latency`` reads a log of several links as a network too, if it has every pair.
 
 Latencies (``--latency FILE``, ``--client-latency FILE``) are the output of ``ping`` (Linux, macOS, Windows) or
-``fping``, or a table with a column of round trips, which are halved (``rtt_ms``, ``ping (ms)``), or of one-way delays
+``fping``, or a table with a column of round trips (``rtt_ms``, ``ping (ms)``), or of one-way delays
 (``latency_ms``, ``delay_ms``). Pings without an answer, and empty cells, -1 or ``timeout`` in a table, are a loss.
 So is a 0 among much longer round trips. Runs that were appended to one file all count.
 A log of ``ping`` is compared with its own totals: a run without any reply counts as lost pings, missing lines do not
 if the totals say that they were answered, and a note names any disagreement.
 Of a report of ``mtr`` (text, ``--csv`` or ``--json``) the last hop counts: its loss, and delays that are fitted to its
-best, average and worst round trip and their deviation.
+best, average and worst round trip and their deviation. So they are for a log with only the totals of ``ping``, and for
+a table with a mean and a maximum in each row; their tail is an assumption. A table may have one column per host, such
+as ``db1 (ms)``, and the hosts are then mixed. If answers and losses take turns at irregular times, each line is a
+change between up and down, and each down begins an outage.
 
 Where each ping of one host has its time (``ping -D``, ``fping -D``, a column ``time``), the trace is replayed in its
 order: a message takes what was measured when it is sent, counted from the beginning of the load, on every link alike.
 Past its end the trace begins anew. Lost pings in a row, more than chance explains, are an outage of all links. All
-seeds meet the same trace; ``--trace-order shifted`` lets the seed draw where it begins, and ``random`` draws the delay
-of each message by itself, as it is done where times are missing; of more than 1,000 values, 1,000 quantiles are then
-kept. Before and after the load, each message takes the median.
+seeds meet the same trace; ``--trace-order shifted`` lets the seed draw where it begins, and ``worst`` begins at the
+longest outage, or else at the stretch of the load's length with the highest mean delay. Before and after the load, each
+message takes the median.
+
+``--trace-order random`` draws the delay of each message by itself, as it is done where times are missing. Up to 4,000
+delays are then fitted so that round trips have the median, the p99 and the maximum of the pings. The maximum of a
+longer log comes more often than it was measured. Fewer than ten pings are only halved.
+Of one-way delays, 1,000 quantiles are kept, with both extremes.
 """
 
 from __future__ import annotations
@@ -56,18 +65,21 @@ import os
 import re
 from collections.abc import Sequence
 from contextlib import suppress
+from itertools import combinations, permutations
 from pathlib import Path
+from statistics import fmean
 
 import msgspec
 
 from ..errors import UsageError, unknown_name
 from ..units import listed
-from . import mtr
+from .batches import totals_in
+from .fit_notes import Known, fit_notes, known_of
 from .latency import Empirical
 from .links import Measured, Pair, Summary, factor_of, is_log, links_in, read_links, unit_of_trips
 from .losses import zero_is_loss
 from .mtr import last_hops
-from .pings import disagreement, read_pings
+from .pings import read_pings
 from .placement import folded, region_named
 from .presets import NETWORKS, SIGMA, network
 from .quantities import unit_of, words
@@ -82,8 +94,9 @@ from .traces import (
     hidden_outage,
     pings_in_table,
     quantiles,
-    read_table,
+    read_file,
     read_trace,
+    trips_of,
 )
 
 __all__ = ["is_csv", "is_file", "network_of", "places_in", "quantiles", "read_latency", "read_network"]
@@ -178,7 +191,7 @@ def read_network(path: Path, regions: Sequence[str] | None = None, order: str = 
     """
     found, names = _read(path, regions, order)
     rtt = tuple(tuple(_between(path, found, one, other) for other in names) for one in names)
-    count = min(MOST_SAMPLES, max(200, MOST_FITTED // len(names) ** 2))
+    count = _fitted_count(names)
     logged = tuple(tuple(_delays(found, one, other, count) for other in names) for one in names)
     return Network(
         regions=Regions(
@@ -189,6 +202,10 @@ def read_network(path: Path, regions: Sequence[str] | None = None, order: str = 
             measured=logged if any(map(any, logged)) else msgspec.UNSET,
         )
     )
+
+
+def _fitted_count(names: Sequence[str]) -> int:
+    return min(MOST_SAMPLES, max(200, MOST_FITTED // len(names) ** 2))
 
 
 def _read(path: Path, regions: Sequence[str] | None, order: str) -> tuple[Measured, tuple[str, ...]]:
@@ -283,24 +300,41 @@ def places_in(path: Path) -> str:
 
 def doubts_about(path: Path, order: str = "time") -> list[str]:
     """What a user should know about how a file of latencies was read."""
-    source = opened(path)
-    if hops := last_hops(source):
-        return [mtr.told(hops)]
-    said = [disagreement(line for _, line in source.lines((), damaged=True))]
-    pings = read_pings(line for _, line in source.lines((), damaged=True))
-    if pings is None:
-        pings, notes = read_table(path, source.text, order)
-        said += notes
-    said += [*hidden_outage(pings, order), *gap_in(pings)]
+    found = read_file(path, order)
+    if not found.single:
+        return found.notes
+    said = [*found.notes, *hidden_outage(found.pings, order), *gap_in(found.pings)]
     if mixed := places_in(path):
         said.append(f"{mixed}; --network takes a table from,to,rtt_ms that has every pair, and gives each its own")
     return list(filter(None, said))
+
+
+def latency_fit(path: Path, order: str = "time") -> list[str]:
+    """Sentences that put the round trips of a file of latencies beside those that are drawn from it."""
+    link, found = read_latency(path, order), read_file(path, order)
+    return fit_notes({"": (known_of(trips_of(found.pings), single=found.single), link)}, directed=found.directed)
+
+
+def network_fit(text: str, order: str = "time") -> list[str]:
+    """The same for the links of the file that :func:`network_of` reads."""
+    file = file_of(text) or text
+    found, names = _read(Path(file), _regions_in(text, file), order)
+    links: dict[str, tuple[Known, Empirical]] = {}
+    for one, other in permutations(names, 2) if found.directed else combinations(names, 2):
+        if link := _delays(found, one, other, _fitted_count(names)):
+            rows = [dict(each.statistics) for each in _summaries(found, one, other)]
+            stated = {name: fmean(each[name] for each in rows if name in each) for row in rows for name in row}
+            known = found.known.get((one, other)) or found.known.get((other, one)) or stated
+            links[f"from {one} to {other}"] = known, link
+    return fit_notes(links, directed=found.directed)
 
 
 def times_one_link(path: Path) -> bool:
     """Whether a file has round trips one after the other, of pings or with their times, and none between regions."""
     source = opened(path)
     if last_hops(source) or read_pings(line for _, line in source.lines((), damaged=True)) is not None:
+        return True
+    if totals_in(line for _, line in source.lines((), damaged=True))[0]:
         return True
     table = Table(path, source.text, _is_header)
     names = table.header.cells

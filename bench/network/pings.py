@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import math
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from itertools import pairwise
 from typing import NamedTuple
 
@@ -44,6 +44,8 @@ _HEAD = re.compile(r"(?:PING|ПІНГ) (\S+) ?\(", re.IGNORECASE)
 _WAITED = re.compile(r"no (?:response|reply|answer)|timed?[ -]?out|unreachable|refused|failed", re.IGNORECASE)
 """Then the time of a line is how long was waited, as ``tcping`` has it."""
 _NO_UNIT = re.compile(r"\btime\s*[=<]\s*([\d.,]+)\s*$", re.IGNORECASE)
+IRREGULAR = 5
+"""The longest time between two changes is more than this multiple of the shortest."""
 WRAP = 1 << 16
 """Numbers of pings begin anew there."""
 NEAR = 4096
@@ -132,6 +134,27 @@ def _totals(line: str) -> tuple[int, int] | None:
     if match := _TOTALS.match(text) or _WORDS_FIRST.match(text) or _WINDOWS_TOTALS.search(line):
         return int(match[1]), int(match[2])
     return None
+
+
+def counts_in(line: str) -> tuple[int, int] | None:
+    """The pings that ``ping`` or ``fping`` sent and got back, also behind what a script has put before the totals."""
+    match = re.search(r"(?<!\d)(\d{1,7}) packets transmitted, (\d{1,7})|xmt/rcv/%loss = (\d{1,7})/(\d{1,7})", line)
+    return (int(match[1] or match[3]), int(match[2] or match[4])) if match else _totals(line.strip())
+
+
+def alternates(pings: Sequence[Ping | _Line]) -> bool:
+    """Whether answers and losses take turns, as in a log with a line for each change. A restart may repeat a state."""
+    changes = sum((one.rtt is None) != (other.rtt is None) for one, other in pairwise(pings))
+    return changes >= max(2, 0.75 * (len(pings) - 1))
+
+
+def lists_changes(pings: Sequence[Ping]) -> bool:
+    """Whether each of one host's lines is a change between up and down. Those come irregularly, unlike pings."""
+    if any(each.sent is None or each.host != pings[0].host for each in pings):
+        return False
+    ordered = sorted(pings, key=lambda each: each.sent or 0.0)
+    gaps = [(later.sent or 0.0) - (earlier.sent or 0.0) for earlier, later in pairwise(ordered)]
+    return alternates(ordered) and max(gaps) > IRREGULAR * min(filter(None, gaps), default=math.inf)
 
 
 def _after_stamp(line: str) -> str:
@@ -308,6 +331,11 @@ def _stamp(line: str) -> str:
 
 def _timed(found: list[_Line]) -> list[Ping]:
     """With times of sending, if the answered ones have times; of lost ones it lies between its neighbours'."""
+    stamps = [each.stamp for each in found]
+    if alternates(found) and all(stamps) and (own := seconds_of(stamps)):
+        pings = [Ping(time, each.rtt, each.host) for time, each in zip(own, found, strict=True)]
+        if lists_changes(pings):
+            return pings
     answered = [place for place, each in enumerate(found) if each.rtt is not None]
     times = seconds_of([found[place].stamp for place in answered]) if all(found[i].stamp for i in answered) else None
     if times is None:

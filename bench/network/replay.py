@@ -11,6 +11,11 @@ from .spec import Network
 NEVER = 1 << 62
 
 
+def start_of(trace: Trace, seed: int) -> int:
+    """The place in a trace at which the load of the trial with this seed begins, in ns."""
+    return Random(f"{seed}/trace").randrange(trace.length) if trace.shifted else trace.start
+
+
 class Replay:
     """A trace that begins with the load, on every link at the same time: a burst hits the whole network.
 
@@ -22,7 +27,7 @@ class Replay:
     def __init__(self, samples: tuple[int, ...], trace: Trace, seed: int) -> None:
         self._samples = samples
         self._trace = trace
-        self._shift = Random(f"{seed}/trace").randrange(trace.length) if trace.shifted else 0
+        self._shift = start_of(trace, seed)
         self._median = sorted(samples)[len(samples) // 2]
         self._from = [start for start, _ in trace.outages]
         self._start = self._end = NEVER

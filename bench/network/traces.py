@@ -8,22 +8,42 @@ from __future__ import annotations
 import math
 import re
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from itertools import groupby, pairwise
 from pathlib import Path
+from typing import NamedTuple
 
 from ..errors import UsageError, unknown_name
-from ..units import format_duration, listed
-from .aggregates import aggregate_of_pings
+from ..history.readers.cells import MOST_TITLES
+from ..units import format_duration, listed, plural
+from .aggregates import aggregate_in, aggregate_of_pings
+from .batches import Batch, pooled, totals_in
+from .columns import batches_in, host_columns
 from .latency import Empirical, Trace
 from .losses import is_about_loss, losses_in, without_zeros
-from .mtr import last_hops, pings_of
-from .pings import Ping, read_pings, what_is_missing, without_a_line
+from .mtr import last_hops, pings_of, told
+from .pings import Ping, alternates, disagreement, lists_changes, read_pings, what_is_missing, without_a_line
 from .quantities import UNITS, spread, step_of, unit_of, words
-from .tables import LINKS, ONE_WAY, ROUND_TRIP, TIMES, Table, ends_of, is_total, opened, total_in, was_lost, ways
+from .round_trips import MOST_DELAYS, one_way_delays
+from .tables import (
+    LINKS,
+    ONE_WAY,
+    ROUND_TRIP,
+    TIMES,
+    Table,
+    ends_of,
+    is_total,
+    opened,
+    printed,
+    total_in,
+    was_lost,
+    ways,
+)
 
 ORDERS: dict[str, str] = {
     "time": "as it was measured, from the beginning of the load",
     "shifted": "as it was measured, from a place that the seed draws",
+    "worst": "as it was measured, from its worst stretch",
     "random": "each message by itself, at random",
 }
 MOST_SAMPLES = 1000
@@ -32,27 +52,69 @@ LONGEST_TRACE = 100_000
 """Samples that are replayed, at most: more than a day of one a second."""
 BY_CHANCE = 0.05
 """Expected number of runs of lost pings from which they are put down to chance."""
+TURNS = 12
+"""From so many lines on, it is hardly chance if answers and losses take turns."""
 PAUSE = 5
 """A log has a gap where two pings of a host are further apart than this multiple of their median interval."""
+
+
+class PingFile(NamedTuple):
+    """What a file of latencies holds.
+
+    Attributes:
+        notes: sentences about how it was read.
+        directed: it has one-way delays, and each ping is twice one of them.
+        single: its pings were measured, and not made up from statistics.
+        unlisted, lost_too: see :func:`.pings.without_a_line`.
+    """
+
+    pings: list[Ping]
+    notes: list[str]
+    directed: bool = False
+    single: bool = True
+    unlisted: int = 0
+    lost_too: int = 0
+
+
+def read_file(path: Path, order: str) -> PingFile:
+    """The pings of a report of ``mtr``, of the output of ``ping``, or of a table.
+
+    Raises:
+        UsageError: with the line that is wrong.
+    """
+    source = opened(path)
+    if hops := last_hops(source):
+        probes, lost = pings_of(hops)
+        return PingFile([each._replace(loss=lost) for each in probes], [told(hops)], single=False)
+    lines = [line for _, line in source.lines((), damaged=True)]
+    pings = read_pings(lines)
+    batches, lost = ([], 0.0) if pings else totals_in(line for _, line in printed(source))
+    if batches:
+        note = f"The file has only the totals of {plural(len(batches), 'run')}, so delays are fitted to those."
+        return _of_batches(batches, lost, [note])
+    if missing := what_is_missing(source.lines((), damaged=True), pings is not None):
+        raise UsageError("{}, line {}: {}".format(path, *missing))
+    if pings is None:
+        return read_table(path, source.text, order)
+    unlisted, lost_too = without_a_line(lines)
+    return PingFile(pings, [disagreement(lines)], unlisted=unlisted, lost_too=lost_too)
+
+
+def _of_batches(batches: Sequence[Batch], lost: float, notes: list[str], *, directed: bool = False) -> PingFile:
+    pings = [Ping(None, each * (1 + directed) / 1e9, loss=lost) for each in pooled(batches)]
+    return PingFile(pings, notes, directed, single=False)
 
 
 def read_trace(path: Path, order: str = "time") -> Empirical:
     """See :func:`bench.network.measured.read_latency`; ``order``: one of :data:`ORDERS`."""
     if order not in ORDERS:
         raise unknown_name("order of a trace", order, ORDERS)
-    source = opened(path)
-    if hops := last_hops(source):
-        probes, lost = pings_of(hops)
-        return Empirical(quantiles([_one_way(each.rtt or 0.0) for each in probes], MOST_SAMPLES), each_way(lost))
-    pings = read_pings(line for _, line in source.lines((), damaged=True))
-    if missing := what_is_missing(source.lines((), damaged=True), pings is not None):
-        raise UsageError("{}, line {}: {}".format(path, *missing))
-    unlisted, lost_too = without_a_line(line for _, line in source.lines((), damaged=True)) if pings else (0, 0)
-    pings = pings or pings_in_table(path, source.text, order)
+    found = read_file(path, order)
+    pings, unlisted, lost_too = found.pings, found.unlisted, found.lost_too
     if all(each.rtt is None for each in pings):
         raise UsageError(f"{path} has no ping that was answered")
     if not _is_replayed(pings, order):
-        return drawn(pings, unlisted, lost_too)
+        return drawn(pings, unlisted, lost_too, directed=found.directed)
     if len(pings) > LONGEST_TRACE:
         raise UsageError(
             f"{path} has {len(pings):,} measurements; {LONGEST_TRACE:,} at most are replayed in their order: "
@@ -67,11 +129,27 @@ def _is_replayed(pings: Sequence[Ping], order: str) -> bool:
     )
 
 
-def drawn(pings: Sequence[Ping], unlisted: int = 0, lost_too: int = 0) -> Empirical:
-    """Pings to draw from at random; for the other arguments see :func:`.pings.without_a_line`."""
-    samples = [_one_way(each.rtt) for each in pings if each.rtt is not None]
-    answered = len(samples) - _partly_lost(pings) + unlisted - lost_too
-    return Empirical(quantiles(samples, MOST_SAMPLES), each_way(1 - answered / (len(pings) + unlisted)))
+def drawn(
+    pings: Sequence[Ping], unlisted: int = 0, lost_too: int = 0, *, directed: bool = False, most: int = MOST_DELAYS
+) -> Empirical:
+    """At most so many delays to draw from at random; for the other arguments see :class:`PingFile`."""
+    trips = trips_of(pings)
+    lost = 1 - (len(trips) - _partly_lost(pings) + unlisted - lost_too) / (len(pings) + unlisted)
+    if lists_changes(pings) and (trace := replayed(pings, False).trace):
+        lost = sum(end - begin for begin, end in trace.outages) / trace.length
+    return Empirical(delays_of(trips, most, directed=directed), each_way(lost))
+
+
+def trips_of(pings: Sequence[Ping]) -> list[int]:
+    """The round trips of those that were answered, in ns."""
+    return [round(each.rtt * 1e9) for each in pings if each.rtt is not None]
+
+
+def delays_of(trips: Sequence[int], most: int, *, directed: bool) -> tuple[int, ...]:
+    """At most so many one-way delays. ``directed``: each of these round trips is twice a measured one-way delay."""
+    return (
+        quantiles([each // 2 for each in trips], min(most, MOST_SAMPLES)) if directed else one_way_delays(trips, most)
+    )
 
 
 def _partly_lost(pings: Sequence[Ping]) -> float:
@@ -91,8 +169,15 @@ def _by_host(pings: Sequence[Ping]) -> list[list[Ping]]:
     return list(hosts.values())
 
 
+def has_changes(pings: Sequence[Ping]) -> bool:
+    """Whether the lines of some host are changes between up and down, and not pings."""
+    return any(map(lists_changes, _by_host(pings)))
+
+
 def gap_in(pings: Sequence[Ping]) -> list[str]:
     """A sentence if a host has no ping for a while. Its program may have waited for an answer, or may not have run."""
+    if has_changes(pings):
+        return ["Each line is read as a change between up and down, so a link is out from a down until the next up."]
     longest = 0.0
     for own in _by_host(pings):
         times = sorted({each.sent for each in own if each.sent is not None})
@@ -106,6 +191,11 @@ def gap_in(pings: Sequence[Ping]) -> list[str]:
 
 def hidden_outage(pings: Sequence[Ping], order: str) -> list[str]:
     """A sentence if these pings have an outage, and are drawn at random all the same."""
+    if len(pings) >= TURNS and alternates(pings) and not has_changes(pings):
+        return [
+            "Answers and losses take turns, and each line counts as one ping. If the lines are changes between up and "
+            "down instead, that loss is wrong: give --loss."
+        ]
     if _is_replayed(pings, order) or not (count := longest_silence(pings)):
         return []
     return [
@@ -124,11 +214,12 @@ def each_way(lost: float) -> float:
 
 
 def quantiles(samples: Sequence[int], most: int) -> tuple[int, ...]:
-    """The samples in order, or as many quantiles in their stead, in the middle of as many equal parts."""
+    """The samples in order, or so many quantiles: the extremes, and between them the middles of equal parts."""
     ordered = sorted(samples)
     if len(ordered) <= most:
         return tuple(ordered)
-    return tuple(ordered[int((part + 0.5) * len(ordered) / most)] for part in range(most))
+    middles = tuple(ordered[int((part + 0.5) * len(ordered) / most)] for part in range(most))
+    return (ordered[0], *middles[1:-1], ordered[-1]) if most > 2 else middles
 
 
 # --- in order -------------------------------------------------------------------------------------------------------
@@ -144,6 +235,11 @@ def replayed(
     times = [round(second * 1e9) for second in seconds]
     length = times[-1] + max(1, round(step_of(seconds) * 1e9))
     outages = tuple(_outages([each.rtt is None for each in ordered], [*times, length]))
+    if lists_changes(ordered):
+        length = times[-1] + min(filter(None, (later - earlier for earlier, later in pairwise(times))))
+        outages = tuple(
+            span for span, each in zip(pairwise([*times, length]), ordered, strict=True) if each.rtt is None
+        )
     inside = sum(any(start <= time < end for start, end in outages) for time in times) if outages else 0
     answered = [(time, _one_way(each.rtt)) for time, each in zip(times, ordered, strict=True) if each.rtt is not None]
     stray = len(ordered) - inside - len(answered) + _partly_lost(pings)
@@ -180,21 +276,56 @@ def _outages(lost: Sequence[bool], times: Sequence[int]) -> Iterator[tuple[int, 
 
 def pings_in_table(path: Path, text: str, order: str) -> list[Ping]:
     """The pings of a table with a column of latencies."""
-    return read_table(path, text, order)[0]
+    return read_table(path, text, order).pings
 
 
-def read_table(path: Path, text: str, order: str) -> tuple[list[Ping], list[str]]:
-    """The pings of a table with a column of latencies, and sentences about how it was read."""
+def read_table(path: Path, text: str, order: str) -> PingFile:
+    """The pings of a table of latencies."""
     if text.lstrip().startswith(("{", "[{")):
         raise UsageError(f"{path} is JSON: make a table of its single pings, with the columns time and rtt_ms")
+    if (wide := _under_several_names(path, text)) and (found := _of_several_columns(wide)):
+        return found
     table = Table(path, text, lambda cells: any(map(ways, cells)))
     if not table.header.cells:
         raise UsageError(f"{path} is empty: write latencies below a header such as rtt_ms")
     names = table.header.cells
     place = _latencies(table)
     _refuse_aggregates(table, place)
+    return _of_column(table, place, unit_of(names[place]), order)
+
+
+def _under_several_names(path: Path, text: str) -> Table | None:
+    """The table under the first line with several cells, such as hosts. None if a later line names latencies."""
+    try:
+        table = Table(path, text, lambda cells: sum(map(bool, cells)) > max(1, len(cells) / 2))
+    except UsageError:
+        return None
+    return None if any(ways(cell) for row in table.rows[:MOST_TITLES] for cell in row.cells) else table
+
+
+def _of_several_columns(table: Table) -> PingFile | None:
+    names = table.header.cells
+    if hosts := host_columns(table):
+        read = {names[at]: _of_column(table, at, unit, "random") for at, unit in hosts.items()}
+        pings = [ping._replace(host=host) for host, each in read.items() for ping in each.pings]
+        directed = any(each.directed for each in read.values())
+        note = (
+            f"Each of the columns {listed([*read])} gives the {'one-way delays' if directed else 'round trips'} to one "
+            "host. To replay one host in order, keep only its column."
+        )
+        return PingFile(pings, [note, *table.left_out(hosts)], directed)
+    if any(ways(name) and not is_about_loss(name) and aggregate_in(name, has_unit=True) is None for name in names):
+        return None  # single pings, beside their running statistics
+    batches, lost, used = batches_in(table)
+    if not batches:
+        return None
+    notes = [f"Delays and loss are fitted to {listed([names[at] for at in sorted(used)])}.", *table.left_out(used)]
+    return _of_batches(batches, lost, notes, directed=ways(names[used[0]]) == ONE_WAY)
+
+
+def _of_column(table: Table, place: int, unit: int, order: str) -> PingFile:
+    path, names = table.path, table.header.cells
     way = ways(names[place]) or ROUND_TRIP
-    unit = unit_of(names[place])
     for line, cells in table.rows:
         if len(cells) <= place and not is_total(cells):
             table.refuse(line, f"there is no {names[place]} in it")
@@ -211,14 +342,17 @@ def read_table(path: Path, text: str, order: str) -> tuple[list[Ping], list[str]
         for (line, cells), loss in zip(table.rows, losses.shares, strict=True)
     ]
     times = None if order == "random" else times_in(table, place)
+    if order == "random" and alternates([Ping(None, each) for each in delays]):  # the times then give the loss
+        with suppress(UsageError):
+            times = times_in(table, place)
     table.refuse_sum(delays)
     links = [" and ".join(sorted(cells)) for cells in zip(*map(table.column, _ends(table, place)), strict=True)]
     pings, zeros = pings_of_rows(delays, 2 if way == ONE_WAY else 1, times, links or [""] * len(delays), losses.shares)
     lossy = sorted({*losses.places, *table.statuses()})
     used = {place, *lossy, *_ends(table, place), *(clocks_in(table, place) if times else ())}
-    taken = f"The column {names[place]} gives {'one-way delays' if way == ONE_WAY else 'round trips, which are halved'}"
+    taken = f"The column {names[place]} gives {'one-way delays' if way == ONE_WAY else 'round trips'}"
     taken += f", and the loss is from {listed([names[at] for at in lossy])}." if lossy else "."
-    return pings, [taken, *filter(None, [losses.assumed]), *zeros, *table.left_out(used)]
+    return PingFile(pings, [taken, *filter(None, [losses.assumed]), *zeros, *table.left_out(used)], way == ONE_WAY)
 
 
 def pings_of_rows(

@@ -28,6 +28,7 @@ from .benchmark import conditions, disturbance
 from .benchmark.table import scores_of
 from .conclusions import alike_by, knee_lines
 from .digest import MOST_ROWS, trial_digest
+from .log_coverage import TO_TEST
 from .recommendation import recommendation
 from .wording import MARKS
 
@@ -112,7 +113,9 @@ class Opening:
         doubts = self.cautions if self.doubts is None else self.doubts
         below = [" ".join(self.facts)] * bool(self.facts) + [*self.warnings, *doubts]
         if self.scores is not None:
-            parts[1] = "\n".join(map(wrapped_text, self.lead.splitlines()))
+            parts[1] = "\n".join(
+                one_line(each) if each.startswith(TO_TEST) else wrapped_text(each) for each in self.lead.splitlines()
+            )
             if with_scores:
                 parts.append(self.scores.text(terminal_width()))
                 below[:0] = filter(None, [self.scores.legend])

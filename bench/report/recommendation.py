@@ -45,7 +45,7 @@ _WORSE = {"shorter": "longer", "lower": "higher", "higher": "lower"}
 
 def recommendation(summary: Summary) -> str:
     """The answer of a sweep, in one line per paragraph."""
-    return " ".join([_answer(summary), *reservations(summary.leading, summary.command)])
+    return " ".join([_answer(summary), *reservations(summary.leading, summary.command)]).replace(" \n", "\n")
 
 
 def _answer(summary: Summary) -> str:

@@ -17,6 +17,7 @@ from ..trial import Result, Trial
 from ..trial.leader_region import can_place_leader
 from ..trial.programs import server_names
 from ..units import plural
+from .log_coverage import TO_TEST, coverage, worst_command
 from .setup import family_of
 from .wording import quoted
 
@@ -43,7 +44,8 @@ class Compared:
 def reservations(groups: Sequence[Group], command: str = "") -> list[str]:
     """The sentences that qualify an answer about these cells. For the arguments, see :class:`Compared`."""
     compared = Compared([group for group in groups if any(each.protocol for each in group.counted)], command)
-    return [sentence for rule in RULES for sentence in rule(compared)] if compared.groups else []
+    said = [sentence for rule in RULES for sentence in rule(compared)] if compared.groups else []
+    return sorted(said, key=lambda each: each.startswith("\n"))  # a command comes last, on a line of its own
 
 
 # --- leaders --------------------------------------------------------------------------------------------------------
@@ -129,6 +131,13 @@ def _guarded_resource(compared: Compared) -> Iterator[str]:
 # --- links ----------------------------------------------------------------------------------------------------------
 
 
+def _part_of_a_log(compared: Compared) -> Iterator[str]:
+    if found := coverage([[each.spec for each in group.counted] for group in compared.groups]):
+        yield f"This holds only for {found.part}. {found.details}"
+        if found.options and compared.command:
+            yield f"\n{TO_TEST}{worst_command(compared.command, found.options)}"
+
+
 def _bandwidth(compared: Compared) -> Iterator[str]:
     """More peers, or a protocol that sends to more of them, get more bandwidth in total."""
     if len({(spec.protocol, spec.nodes) for spec in compared.specs if spec.network.bandwidth}) > 1:
@@ -138,4 +147,4 @@ def _bandwidth(compared: Compared) -> Iterator[str]:
         )
 
 
-RULES: tuple[Callable[[Compared], Iterable[str]], ...] = (_leaders, _guarded_resource, _bandwidth)
+RULES: tuple[Callable[[Compared], Iterable[str]], ...] = (_part_of_a_log, _leaders, _guarded_resource, _bandwidth)

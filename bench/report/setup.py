@@ -10,6 +10,7 @@ from protocols.family import Family
 from ..errors import UsageError
 from ..faults.notation import exact_duration, format_latency
 from ..faults.repeats import format_faults
+from ..network.latency import Empirical, Latency
 from ..network.placement import placement
 from ..network.spec import Network
 from ..results.grid import UNUSED, axis_title, show
@@ -19,7 +20,7 @@ from ..trial.mutation import brought, load_family
 from ..trial.programs import is_program
 from ..workload.kind import Mix
 from ..workload.loads import REGISTER, kind_of, mix_of, served
-from .model import number_text, world
+from .model import number_text, seconds_text, world
 
 FAULTS_SHOWN = PROTOCOLS_SHOWN = 6
 VALUES_SHOWN = 12
@@ -87,12 +88,19 @@ def network_text(trial: Trial) -> str:
     return ", ".join(network_parts(trial))
 
 
+def _delay_text(latency: Latency) -> str:
+    if not isinstance(latency, Empirical):
+        return format_latency(latency)
+    source = "drawn from measurements" if latency.trace is None else "replayed from a log"
+    return f"{source} ({seconds_text(min(latency.samples) / 1e9)} to {seconds_text(max(latency.samples) / 1e9)})"
+
+
 def client_delay_text(trial: Trial) -> str:
     """The delay of clients, where they have their own; otherwise empty."""
     network = trial.network
     if network.client_latency is None or (network.regions is not None and network.regions.place):
         return ""
-    return f"to and from clients {format_latency(network.client_latency)}"
+    return f"to and from clients {_delay_text(network.client_latency)}"
 
 
 def network_parts(trial: Trial) -> list[str]:
@@ -104,7 +112,7 @@ def network_parts(trial: Trial) -> list[str]:
     elif network.latency == plain.latency:
         parts = ["no injected delay"]
     else:
-        parts = [f"one-way delay {format_latency(network.latency)}"]
+        parts = [f"one-way delay {_delay_text(network.latency)}"]
     parts += filter(None, [client_delay_text(trial)])
     parts += [f"loss {network.loss:.2%}"] * bool(network.loss)
     parts += [f"duplication {network.duplication:.2%}"] * bool(network.duplication)

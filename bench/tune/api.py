@@ -180,8 +180,8 @@ class Tuning:
             lead += advice.gain(contest, finalists, best, comparisons)
             lead += advice.beside_its_rival(contest, finalists, best)
             lead += [*longer.told(best.point), *advice.caveats(contest, finalists, best)]
-        if reserved := reservations([row.group for row in rows], study.command and self.header.resume):
-            lead += " ".join(reserved).splitlines()
+        if reserved := reservations([row.group for row in rows], _afresh(study, self.options)):
+            lead += map(str.strip, " ".join(reserved).splitlines())
         rest += feasibility.told(study, rows, finalists, best)
         # Resampling needs the same seeds for all finalists, and a race has already tested the lead.
         again_and_again = None if self.header.raced else stability.stability(contest, best)
@@ -281,6 +281,12 @@ def _resume(study: Study, options: TuneOptions, script: str) -> str:
     given = {"--jobs": options.jobs, "--address": options.address, "--wait": options.wait_s}
     words += [word for flag, value in given.items() if value is not None for word in (flag, str(value))]
     return shlex.join(["bench", "tune", *words, *["--no-floor"] * (not options.floor)])
+
+
+def _afresh(study: Study, options: TuneOptions) -> str:
+    """The command that runs a study without a script again in a new folder; empty for any other study."""
+    words = ["--runtime", study.runtime, *["--want", study.want] * bool(study.want)]
+    return study.command and f"{_resume(study, options, '')} {shlex.join(words)}"
 
 
 def _unused(study: Study) -> tuple[str, ...]:

@@ -38,6 +38,7 @@ SIMULATED: dict[str, dict[str, Any]] = {
     "liveness": {"liveness": "1ms", "latency": "0ms"},
     "network": {"latency": None, "network": "ec2-2013"},
     "leader_region": {"latency": None, "network": "ec2-2013", "leader_region": "EU"},
+    **{name: {"latency": None, **OPTIONS[name]} for name in ("server_regions", "client_regions")},
     "trace_order": {"latency": "TRACE", "trace_order": "random"},
     "reliable": {"loss": 0.1, "reliable": True},
     "fifo": {"rate": 500, "fifo": True},

@@ -7,6 +7,7 @@ import pytest
 
 from bench.errors import UsageError
 from bench.network.measured import read_latency
+from bench.network.traces import read_file
 
 HEAD = "Start: 2025-03-04T10:00:00+0000\nHOST: db1          Loss%   Snt   Last   Avg  Best  Wrst StDev\n"
 ON_THE_WAY = (
@@ -33,7 +34,9 @@ FIELDS = {"Loss%": 1.0, "Snt": 100, "Last": 41.7, "Avg": 42.3, "Best": 41.0, "Wr
 def test_the_last_hop_keeps_its_statistics(tmp_path, text):
     (tmp_path / "mtr").write_text(text)
     latency = read_latency(tmp_path / "mtr")
-    trips = [2 * each / 1e6 for each in latency.samples]
+    trips = [each.rtt * 1e3 for each in read_file(tmp_path / "mtr", "time").pings]
+    assert 2 * fmean(latency.samples) / 1e6 == pytest.approx(42.3, rel=0.01)
+    assert (max(latency.samples) + min(latency.samples)) / 1e6 == pytest.approx(88.5, rel=0.01)
     assert (min(trips), fmean(trips), max(trips)) == pytest.approx((41.0, 42.3, 88.5), abs=0.01)
     assert stdev(trips) == pytest.approx(4.9, rel=0.05)
     assert 1 - (1 - latency.loss) ** 2 == pytest.approx(0.01)
@@ -45,7 +48,7 @@ def test_a_report_of_winmtr_is_read(tmp_path):
         "|  No response from host -  100 |  20 |  0 |  0 |  0 |  0 |  0 |\n"
         "|  db-2 -    1 |  100 |  99 |  10 |  12 |  50 |  11 |\n"
     )
-    trips = [2 * each / 1e6 for each in read_latency(tmp_path / "mtr").samples]
+    trips = [each.rtt * 1e3 for each in read_file(tmp_path / "mtr", "time").pings]
     assert (len(trips), min(trips), fmean(trips), max(trips)) == pytest.approx((99, 10, 12, 50), abs=0.01)
 
 

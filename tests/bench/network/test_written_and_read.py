@@ -18,6 +18,7 @@ from hypothesis import strategies as st
 
 from bench.network.latency import Empirical, Latency, loss_of, sampler
 from bench.network.measured import read_latency, read_network
+from bench.network.round_trips import one_way_delays
 from bench.network.spec import latency_between
 
 REGIONS = ("lima", "oslo", "pune")
@@ -85,7 +86,9 @@ def round_trips(latency: Latency) -> np.ndarray:
 
 
 def assert_same_pings(latency: Empirical, link: Link) -> None:
-    assert sorted(2 * each / 1e6 for each in latency.samples) == pytest.approx(sorted(link.trips), abs=1e-5)
+    trips = sorted(round(each * 1e6) for each in link.trips)
+    delays = [each / 2 for each in trips] if latency.trace else one_way_delays(trips)
+    assert sorted(latency.samples) == pytest.approx(delays, abs=5)
     assert round_trip_loss(latency) == pytest.approx(link.loss)
 
 
@@ -160,8 +163,11 @@ def test_a_report_of_mtr_keeps_its_statistics(link: Link) -> None:
     hop = {"host": HOST, "Loss%": 100 * link.loss, "Snt": PINGS, "Best": min(link.trips), "Wrst": max(link.trips)}
     hop |= {"Avg": np.mean(link.trips), "StDev": np.std(link.trips)}
     latency = read(read_latency, [json.dumps({"report": {"hubs": [hop]}})])
-    trips = 2 * np.array(latency.samples) / 1e6
-    assert (trips.min(), trips.mean(), trips.max()) == pytest.approx((hop["Best"], hop["Avg"], hop["Wrst"]), rel=0.02)
+    delays = np.array(latency.samples) / 1e6
+    longest = np.clip(hop["Wrst"], delays.max() + delays.min(), 2 * delays.max())  # on one way, or halved
+    assert (2 * delays.min(), 2 * delays.mean(), longest) == pytest.approx(
+        (hop["Best"], hop["Avg"], hop["Wrst"]), rel=0.02
+    )
     assert round_trip_loss(latency) == pytest.approx(link.loss)
 
 
