@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from functools import partial
 from typing import Any
 
+import msgspec
 import pytest
 
 from bench.hunt.torture import torture
@@ -154,7 +155,7 @@ def test_audits_see_keyed_timers_children_and_replies_with_or_without_a_hash(pro
         seen: list[tuple[str, int, Turn]] = []
 
         def note(ctx: Any, node: Any, turn: Turn) -> None:
-            seen.append((ctx.id, ctx.turn, turn))
+            seen.append((ctx.id, ctx.turn, msgspec.structs.replace(turn, synced=None)))  # each run has its own disks
 
         simulation = Simulation(trial, *prepare(trial), partial(World, hashing=hashing), audits=False)
         simulation.world.add_audits([Audit("noting", note, clients, turns=True) for clients in (False, True)])
