@@ -43,7 +43,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("convergence",),
-        seed=1,
+        seed=3,
     ),
     Mutant(
         name="never-loses-interest",

@@ -16,6 +16,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=((HEAR, "        return True\n"),),
         caught_by=("causal",),
         params={"clock": "hlc", "max_offset_s": 0.0},
+        seed=8,
     ),
     Mutant(
         name="clock-not-persisted",
@@ -40,7 +41,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="timestamps",
         edits=(("ctx.wall() >= self.bound and ", ""),),
         caught_by=("linearizable",),
-        seed=181,
+        seed=107,
         extremes=(),
         params=BOUNDED | {"max_offset_s": 0.03},
     ),

@@ -45,7 +45,7 @@ RECOVERY = (
         file="recovery",
         edits=(("len(agreeing) < len(known) - spare(self.n)", "len(agreeing) <= len(known) - spare(self.n)"),),
         caught_by=("consistency", "visibility", "execution_consistency", "linearizable"),
-        seed=15,
+        seed=24,
     ),
     Mutant(
         name="not-validated",
@@ -58,7 +58,7 @@ RECOVERY = (
             ),
         ),
         caught_by=("visibility", "execution_consistency", "linearizable"),
-        seed=28,
+        seed=22,
     ),
     Mutant(
         name="promise-taken-for-acceptance",

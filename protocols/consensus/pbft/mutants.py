@@ -45,7 +45,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="quorum",
         edits=(("sum(not votes for votes in heard) >= q else None", "any(not votes for votes in heard) else None"),),
         caught_by=("committed_agree", "executed_agree", "linearizable"),
-        seed=59,
+        seed=176,
     ),
     Mutant(
         name="state-from-one",
@@ -79,7 +79,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="core",
         edits=(('            ctx.persist(f"prepared:{sequence}", self.prepared[sequence])\n', ""),),
         caught_by=("committed_agree", "executed_agree", "linearizable"),
-        seed=2,
+        seed=4,
     ),
     Mutant(
         name="commit-before-durable",

@@ -105,6 +105,7 @@ MUTANTS: tuple[Mutant, ...] = (
         ),
         caught_by=("mutual-exclusion",),
         params=KEPT | {"keeps": "tokens", "quiet_s": 0.0, "ttl_s": 0.3, "work_s": 0.05},
+        seed=2,
     ),
     Mutant(
         name="numbers-reused",

@@ -67,6 +67,6 @@ MUTANTS: tuple[Mutant, ...] = (
         file="server",
         edits=(('ctx.set_timer("expire", grace, name)', "pass"),),
         caught_by=("opinions",),
-        seed=136,
+        seed=122,
     ),
 )

@@ -43,7 +43,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="server",
         edits=(("message.ballot <= self.promised or now < self.busy_until:", "message.ballot <= self.promised:"),),
         caught_by=("one_holder", "linearizable", "promises_rise"),
-        seed=11,
+        seed=18,
     ),
     Mutant(
         name="renewed-by-one",
@@ -68,7 +68,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="server",
         edits=(("        if len(self.restored) < self.majority or", "        if"),),
         caught_by=("served_is_kept", "linearizable"),
-        seed=23,
+        seed=3,
     ),
     Mutant(
         name="old-ballot-stored",
@@ -86,6 +86,6 @@ MUTANTS: tuple[Mutant, ...] = (
             ("if asked.change is not None and asked.change.ballot != message.ballot:", "if asked is None:"),
         ),
         caught_by=("linearizable",),
-        seed=4,
+        seed=1,
     ),
 )

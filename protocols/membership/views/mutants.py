@@ -11,7 +11,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="ordering",
         edits=(("or not self.inside or self.stopped:", "or not self.inside:"),),
         caught_by=("linearizable", "virtual_synchrony", "virtual-synchrony"),
-        seed=3,
+        seed=4,
     ),
     Mutant(
         name="own-messages-only",
@@ -31,7 +31,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="changing",
         edits=(("        if accepted:\n", "        if False:\n"),),
         caught_by=("primary_component", "virtual-synchrony"),
-        seed=8,
+        seed=11,
     ),
     Mutant(
         name="promise-not-kept",
@@ -48,7 +48,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="ordering",
         edits=(('if self.config.delivery == "safe" else', 'if self.config.delivery == "none" else'),),
         caught_by=("linearizable", "virtual_synchrony"),
-        seed=7,
+        seed=8,
     ),
     Mutant(
         name="minority-decides",

@@ -69,7 +69,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("nothing_lost", "linearizable"),
-        seed=1,
+        seed=3,
         params=BUSY,
     ),
     Mutant(
@@ -141,6 +141,7 @@ MUTANTS: tuple[Mutant, ...] = (
         ),
         caught_by=("liveness", "linearizable"),
         params=BUSY,
+        seed=10,
     ),
     Mutant(
         name="directory-cached-for-ever",

@@ -11,7 +11,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="client",
         edits=(("if not self.config.write_back or kept", "if self.config.write_back or kept"),),
         caught_by=("linearizable",),
-        seed=3,
+        seed=14,
         extremes=(),
     ),
     Mutant(
@@ -48,7 +48,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="server",
         edits=(("ctx.send(source, Stored(message.phase))", "ctx.send(source, Stored(message.phase), early=True)"),),
         caught_by=("linearizable",),
-        seed=2,
+        seed=95,
     ),
     Mutant(
         name="older-over-newer",
@@ -77,7 +77,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="server",
         edits=(("self.silent = durable.lost or", "self.silent = False and"),),
         caught_by=("linearizable",),
-        seed=442,
+        seed=198,
         extremes=(),
     ),
 )
