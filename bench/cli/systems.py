@@ -29,8 +29,7 @@ TAKEN = (
     "workload", "mix", "keys", "distribution", "skew", "zipf", "latency", "client_latency", "trace_order", "network",
     "loss", "bandwidth", "fault", "nemesis", "nemesis_interval", "nemesis_length", "param", "check_budget", "link",
     "write_share", "conflict_share", "preload", "generators", "machine_per_server", "key_draw", "insert_share",
-    "server_regions", "client_regions",
-    "reliable",
+    "server_regions", "client_regions", "reliable",
 )  # fmt: skip
 """The options of ``bench run`` that mean something to a real server; output is as of any run."""
 

@@ -22,6 +22,9 @@ LEAST_TIMEOUT, LONGEST_TIMEOUT = 200_000_000, 120_000_000_000
 """Linux's bounds of the retransmission timeout, in ns. The round trip is added to the first."""
 REORDERING = 1.25
 """Round trips for which a message must be unacknowledged before it counts as lost."""
+CLOSE = 10
+"""Messages within which a second loss leaves real TCP almost no window. If the retransmission is then lost as well,
+nothing can follow to show it, so it waits for one timeout. The number is fitted to ``tests/calibration/tcp.py``."""
 
 T = TypeVar("T")
 
@@ -33,14 +36,20 @@ class _Segment(Generic[T]):
     message: T
     sent: int
     delay: int
+    follows_loss: bool
     timeouts: int = 0
     due: int | None = None
+
+    @property
+    def timeout(self) -> int:
+        """When it is sent again at the latest."""
+        return self.sent + min((LEAST_TIMEOUT + 2 * self.delay) << self.timeouts, LONGEST_TIMEOUT)
 
 
 class Stream(Generic[T]):
     """One direction of a reliable connection. Times are ns of the caller's clock."""
 
-    __slots__ = ("_at", "_deliver", "_last", "_order", "_path", "_unnoticed", "_waiting")
+    __slots__ = ("_at", "_deliver", "_last", "_order", "_path", "_since_loss", "_unnoticed", "_waiting")
 
     def __init__(
         self, path: Path, at: Callable[[int, Callable[[], None]], None], deliver: Callable[[int | None, T], None]
@@ -57,6 +66,7 @@ class Stream(Generic[T]):
         self._waiting: deque[_Segment[T]] = deque()
         self._unnoticed: dict[int, _Segment[T]] = {}  # by id: the lost ones after which nothing has got through
         self._last = 0
+        self._since_loss = CLOSE
 
     @property
     def stalled(self) -> bool:
@@ -67,10 +77,11 @@ class Stream(Generic[T]):
         """Send a message over a link that is not cut."""
         arrival, lost = self._order.arrival(sent), self._path.loses(sent)
         if lost or self._waiting:
-            self._waiting.append(segment := _Segment(message, sent, arrival - sent))
+            self._waiting.append(segment := _Segment(message, sent, arrival - sent, self._since_loss < CLOSE))
             self._transmitted(segment, lost)
         else:
             self._arrives(arrival, message)
+        self._since_loss = 0 if lost else self._since_loss + 1
 
     def reset(self) -> None:
         """Give up the messages that wait, as a broken connection does."""
@@ -84,8 +95,7 @@ class Stream(Generic[T]):
         round_trip = 2 * segment.delay
         if lost:
             self._unnoticed[id(segment)] = segment
-            timeout = min((LEAST_TIMEOUT + round_trip) << segment.timeouts, LONGEST_TIMEOUT)
-            self._resend_by(segment, segment.sent + timeout)
+            self._resend_by(segment, segment.timeout)
             return
         for earlier in [each for each in self._unnoticed.values() if each.sent <= segment.sent]:
             del self._unnoticed[id(earlier)]
@@ -105,10 +115,15 @@ class Stream(Generic[T]):
         if self._path.cut:
             self.reset()
             return
-        if self._unnoticed.pop(id(segment), None) is not None:
+        self._unnoticed.pop(id(segment), None)
+        if due == segment.timeout:
             segment.timeouts += 1
         segment.sent, segment.due = due, None
-        self._transmitted(segment, self._path.loses(due))
+        lost = self._path.loses(due)
+        if lost and segment.follows_loss and not segment.timeouts and segment is self._waiting[0]:
+            self._resend_by(segment, segment.timeout)
+        else:
+            self._transmitted(segment, lost)
 
     def _arrives(self, arrival: int, message: T) -> None:
         self._last = max(self._last, arrival)

@@ -57,6 +57,7 @@ def arrivals_ms(sends_ms: list[int], lost: set[int], cut_ms: int = 10**6) -> lis
         pytest.param([0, 1], {0}, [35, 35], id="not within the window for reordering"),
         pytest.param([0, 1, 2], {2}, [10, 11, 232], id="earlier messages do not help"),
         pytest.param([0, 8, 40], {0, 2}, [70, 70, 70], id="a lost retransmission is noticed too"),
+        pytest.param([0, 8, 40, 48, 80], {0, 3, 5}, [38, 38, 298, 298, 298], id="but not soon after another loss"),
         pytest.param([0, 1, 8], {0, 1}, [38, 38, 38], id="two losses are repaired together"),
         pytest.param([0, 100], {0, 1}, [230, 250], id="a retransmission shows another loss"),
     ],
