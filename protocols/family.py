@@ -275,6 +275,7 @@ class Family:
             An election is not needless if faults left the leader fewer.
         tolerated_crashes: (server config, client config, servers) -> how many servers may crash at once, whichever they
             are, with every request served after the failover. None: not declared. The conformance battery tests it.
+        datagrams: whether its real counterparts send datagrams, so that it keeps plain links beside a real server.
     """
 
     name: str
@@ -337,6 +338,7 @@ class Family:
     ready: str = ""
     quorum: Callable[[Any, int], int] | None = None
     tolerated_crashes: Callable[[Any, Any, int], int] | None = None
+    datagrams: bool = False
 
     def __post_init__(self) -> None:
         if self.server_config is Parameters:

@@ -16,6 +16,7 @@ from ..trial.client_timers import with_equal_timers
 from ..trial.mutation import load_family
 from . import programs
 from .build import RunOptions, build_trial
+from .systems import is_system
 
 
 def cell_trial(options: RunOptions, names: Sequence[str], *, sizes_differ: bool) -> Trial:
@@ -29,10 +30,22 @@ def cell_trial(options: RunOptions, names: Sequence[str], *, sizes_differ: bool)
     Raises:
         UsageError: the options are invalid.
     """
-    trial = programs.alike(build_trial(options), names)
+    trial = with_links_of_servers(programs.alike(build_trial(options), names), names)
     if len(names) > 1:
         trial = with_equal_timers(trial, load_family(trial.protocol), [load_family(name) for name in names])
     if sizes_differ and options.client_regions is None:
         network = placed(trial.network, trial.nodes, trial.workload.clients)
         trial = msgspec.structs.replace(trial, network=network)
     return trial
+
+
+def with_links_of_servers(trial: Trial, names: Sequence[str]) -> Trial:
+    """The trial with reliable links, if it runs beside a real server that uses TCP and the user has not decided."""
+    real = [name for name in names if is_system(name)]
+    if not real or trial.protocol in real or trial.network.reliable is not msgspec.UNSET:
+        return trial
+    from ..systems.registry import description_of
+
+    if load_family(trial.protocol).datagrams or any(description_of(name).capabilities.datagrams for name in real):
+        return trial
+    return msgspec.structs.replace(trial, network=msgspec.structs.replace(trial.network, reliable=True))

@@ -184,8 +184,8 @@ _OPTIONS = (
         NETWORK,
         "--reliable/--no-reliable",
         default=None,
-        help="Links behave as TCP does: they keep the order, and a loss becomes a delay.  [default: only in a sweep "
-        "beside a real server]",
+        help="Links behave as TCP does: they keep the order, and a loss becomes a delay.  [default: only beside a real "
+        "server]",
     ),
     option(
         NETWORK,

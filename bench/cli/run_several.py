@@ -14,6 +14,7 @@ from ..explanation import check_explainable
 from ..metrics.longest_outage import outages_text
 from ..report import sharing
 from ..report.log_coverage import run_notes
+from ..report.reservations import resending
 from ..report.schedule import remarks
 from ..report.setup import differing_loads, placements
 from ..results.table import Cell, Column, Table
@@ -21,6 +22,7 @@ from ..run import run_trial
 from ..trial import Result, Trial
 from ..trial.programs import PROGRAM, is_program, subject
 from . import programs
+from .alike import with_links_of_servers
 from .build import RunOptions, build_trial
 from .execute import Output, print_explanation
 from .input_notes import input_notes
@@ -52,7 +54,7 @@ def trials(names: Sequence[str], given: dict[str, Any]) -> list[Trial]:
             options = for_system(options)
         elif real:
             options |= {"runtime": "ray", "duration": given["duration"] or DURATION}
-        found.append(programs.alike(build_trial(RunOptions(**options)), names))
+        found.append(with_links_of_servers(programs.alike(build_trial(RunOptions(**options)), names), names))
     return found
 
 
@@ -100,7 +102,7 @@ def run_beside(
         out.print(programs.ALIKE)
     said = (*placements(wanted), *input_notes(given), *run_notes(wanted[0]), *differing_loads(wanted))
     said += tuple(sharing.cautions([(subject(result.spec), [result]) for result in results]))
-    for sentence in (*said, *remarks(results)):
+    for sentence in (*resending(results), *said, *remarks(results)):
         out.print(sentence, markup=False, soft_wrap=True)
     if any(result.latency_s.p99 is None for result in results):
         out.print("A dash stands for a percentile that too many failed requests leave unknown.")

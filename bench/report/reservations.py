@@ -10,7 +10,9 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 
+from ..faults.spec import LossyLink
 from ..metrics.guarded import RESOURCE_LOST
+from ..network.latency import loss_of
 from ..network.placement import regions_of
 from ..summary import Group
 from ..trial import Result, Trial
@@ -147,4 +149,37 @@ def _bandwidth(compared: Compared) -> Iterator[str]:
         )
 
 
-RULES: tuple[Callable[[Compared], Iterable[str]], ...] = (_part_of_a_log, _leaders, _guarded_resource, _bandwidth)
+def resending(trials: Sequence[Result], option: str = "--reliable") -> Iterator[str]:
+    """A sentence if these compare protocols under loss, and one of them has met it only on plain links."""
+    lossy = [each for each in trials if _loses_messages(each.spec)]
+    protocols = {each.protocol for each in lossy}
+    reliable = {each.protocol for each in lossy if each.spec.network.reliable or each.server_links}
+    if len(protocols) > 1 and protocols - reliable:
+        yield (
+            "Lost messages vanish on these links, so this compares the protocols' own resending. "
+            f"With {option}, the links repair a loss as TCP does."
+        )
+
+
+def _loses_messages(trial: Trial) -> bool:
+    network = trial.network
+    latencies = [network.latency, network.client_latency, *(network.regions.logged() if network.regions else ())]
+    return (
+        network.loss > 0
+        or any(loss_of(each) for each in latencies if each is not None)
+        or any(isinstance(fault, LossyLink) and 0 < fault.loss < 1 for fault in trial.faults)
+    )
+
+
+def _resending(compared: Compared) -> Iterator[str]:
+    trials = [group.counted[0] for group in compared.groups]
+    return resending(trials, "--reliable" if compared.command else "Network(reliable=True)")
+
+
+RULES: tuple[Callable[[Compared], Iterable[str]], ...] = (
+    _part_of_a_log,
+    _leaders,
+    _guarded_resource,
+    _bandwidth,
+    _resending,
+)

@@ -52,6 +52,7 @@ class Capabilities:
             so other processes can drive some of them (``--generators``). They do not see which members are alive.
         independent_members: Members never talk to each other, as Redlock's do not. Without it, a trial that delays or
             cuts their links is void if no traffic crossed them.
+        datagrams: What is measured travels over UDP, so a protocol beside it in a sweep keeps its plain links.
     """
 
     member_links: bool = False
@@ -65,6 +66,7 @@ class Capabilities:
     own_addresses: bool = field(default=False, repr=False)
     independent_members: bool = field(default=False, repr=False)
     private_network: bool = field(default=False, repr=False)
+    datagrams: bool = field(default=False, repr=False)
 
     @property
     def spans_privately(self) -> bool:

@@ -28,6 +28,7 @@ family = Family(
     timescale=lambda config: config.probe_timeout_s,
     background=("push_pull_s", "reconnect_s", "leave_s", "join_retry_s"),
     opinions=Opinions(down=lambda view: view.down, settles=lambda config, nodes: config.settles(nodes)),
+    datagrams=True,
     lies=LIES,
     variants=(
         {},

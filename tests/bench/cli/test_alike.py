@@ -16,6 +16,7 @@ from bench.cli.variants import variants_of
 from bench.errors import UsageError
 from bench.metrics.guarded import RESOURCE_LOST
 from bench.network.placement import region_named, regions_of
+from bench.report.benchmark.conditions import _common
 from bench.report.conclusions import answer
 from bench.results.variables import variables
 from bench.run import prepare
@@ -165,3 +166,41 @@ def test_the_answer_counts_them(tmp_path: Path) -> None:
     swept = bench.run_sweep("etcdlock", {"nodes": [3, 5]}, out=tmp_path, keys=1, fault="crash n3 at 0s", **QUICK)
     lost = sum(row.result.failures.get(RESOURCE_LOST, 0) for row in swept.rows)
     assert f"With nodes 5, {lost} of {lost} unserved requests were lost with the resource" in answer(swept)
+
+
+@pytest.mark.parametrize(
+    ("names", "options", "reliable"),
+    [
+        (("raft", "etcd"), {}, True),
+        (("raft", "consul"), {}, True),
+        (("heartbeat", "pekko"), {}, True),
+        (("raft", "etcd"), {"reliable": False}, False),
+        (("raft", "paxos"), {}, False),
+        (("heartbeat", "serf"), {}, False),
+        (("swim", "pekko"), {}, False),
+    ],
+)
+def test_a_model_gets_reliable_links_beside_tcp(
+    names: tuple[str, ...], options: dict[str, Any], reliable: bool
+) -> None:
+    trial = Subject(names, options).trial(protocol=names[0])
+    assert bool(trial.network.reliable) == ("--reliable" in command_of(trial)) == reliable
+    said = " ".join(_common([trial, Subject(names, options).trial(protocol=names[1])]))
+    assert (f"The links of {names[0]} were reliable" in said) == reliable
+
+
+@pytest.mark.parametrize(
+    ("axes", "options", "said"),
+    [
+        ({}, {"loss": 0.01}, True),
+        ({}, {"fault": "lossy-link n1 by 0.1 at 0s for 1s"}, True),
+        ({"reliable": [False, True]}, {"loss": 0.01}, False),
+        ({}, {}, False),
+    ],
+)
+def test_protocols_under_loss_are_compared_by_their_resending(
+    axes: dict[str, Any], options: dict[str, Any], said: bool, tmp_path: Path
+) -> None:
+    swept = bench.run_sweep(["raft", "chain"], axes, out=tmp_path, **options, **QUICK)
+    assert ("own resending. With --reliable" in answer(swept)) == said
+    assert {bool(row.result.spec.network.reliable) for row in swept.rows} == {False, bool(axes)}

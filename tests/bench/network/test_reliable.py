@@ -8,6 +8,7 @@ from heapq import heappop, heappush
 from itertools import count
 from pathlib import Path as File
 from random import Random
+from statistics import median
 from typing import Any
 
 import msgspec
@@ -88,8 +89,9 @@ def test_a_busy_client_waits_a_round_trip_or_two(source: str, tmp_path: File) ->
         "fault": {"fault": "lossy-link n1 by 0.02 at 0s for 2s"},
         "file": {"latency": pings},
     }
-    latency = echoes(**options[source]).latency_s
-    assert not latency.censored and 0.04 < latency.p99 < 0.12
+    trials = [echoes(seed=seed, **options[source]).latency_s for seed in range(1, 6)]
+    assert not any(each.censored for each in trials)
+    assert 0.04 < median(each.p99 for each in trials) < 0.12  # about one trial in five meets a timeout
 
 
 @pytest.mark.parametrize("fault", ["lossy-link n1 by 1", "send-omission n1 by 0.5", "crash n1"])
