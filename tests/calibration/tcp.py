@@ -105,7 +105,7 @@ def main(seconds: float = 15, busy_rate: float = 200) -> None:
     print("|---" + "|--:" * 8 + "|")
     for rate in (busy_rate, None):
         for delay_ms in (1, 10):
-            for loss in (0.001, 0.01, 0.05):
+            for loss in (0.0, 0.001, 0.01, 0.05):  # without loss, a row shows what the machine adds
                 pairs = zip(simulated_s(delay_ms, loss, rate), real_s(delay_ms, loss, rate, seconds), strict=True)
                 cells = [f"{real * 1e3:.0f} ms | {model * 1e3:.0f} ms | {model / real:.2f}" for model, real in pairs]
                 kind = "busy" if rate else "idle"
