@@ -89,6 +89,8 @@ class Retrier(Caller[_Call]):
         return RetryPolicy(self.config.retry_s, self.config.operation_timeout_s, cap_s=self.config.retry_cap_s)
 
     def _set_timer(self, ctx: Context, call: _Call, now: int) -> None:
+        if self.retry_policy.wait(call.doublings) == self.retry_policy.retry:
+            ctx.rng.random()  # stored scenarios rely on one draw per try, also where the wait has no jitter
         ctx.set_timer("retry", call.due - now, call.number)
 
     def _send(self, ctx: Context, call: _Call, server: str) -> None:
