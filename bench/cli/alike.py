@@ -40,12 +40,15 @@ def cell_trial(options: RunOptions, names: Sequence[str], *, sizes_differ: bool)
 
 
 def with_links_of_servers(trial: Trial, names: Sequence[str]) -> Trial:
-    """The trial with reliable links, if it runs beside a real server that uses TCP and the user has not decided."""
+    """The trial with reliable links, if real servers meet protocols, all use TCP, and the user has not decided."""
     real = [name for name in names if is_system(name)]
-    if not real or trial.protocol in real or trial.network.reliable is not msgspec.UNSET:
+    models = [name for name in names if name not in real]
+    if not (real and models) or trial.network.reliable is not msgspec.UNSET:
         return trial
     from ..systems.registry import description_of
 
-    if load_family(trial.protocol).datagrams or any(description_of(name).capabilities.datagrams for name in real):
+    if any(load_family(name).datagrams for name in models):
+        return trial
+    if any(description_of(name).capabilities.datagrams for name in real):
         return trial
     return msgspec.structs.replace(trial, network=msgspec.structs.replace(trial.network, reliable=True))

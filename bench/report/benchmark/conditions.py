@@ -137,9 +137,6 @@ def _common(trials: Sequence[Trial]) -> list[str]:
         only_clients = shared[0] == client_delay_text(trials[0])
         parts.append("one-way delay " * only_clients + ", ".join(shared))
     said = [f"Every trial had {listed(parts)}."] * bool(parts)
-    others = {each.protocol for each in trials if not each.network.reliable}
-    if others and (reliable := sorted({each.protocol for each in trials} - others)):
-        said.append(f"The links of {listed(reliable)} were reliable, as TCP connections are.")
     if len(mutants := {each.mutant for each in trials}) == 1 and (mutant := mutants.pop()):
         said.append(f"The protocol was the mutant {mutant}.")
     return said + _parameters(trials)

@@ -16,7 +16,6 @@ from bench.cli.variants import variants_of
 from bench.errors import UsageError
 from bench.metrics.guarded import RESOURCE_LOST
 from bench.network.placement import region_named, regions_of
-from bench.report.benchmark.conditions import _common
 from bench.report.conclusions import answer
 from bench.results.variables import variables
 from bench.run import prepare
@@ -185,8 +184,7 @@ def test_a_model_gets_reliable_links_beside_tcp(
 ) -> None:
     trial = Subject(names, options).trial(protocol=names[0])
     assert bool(trial.network.reliable) == ("--reliable" in command_of(trial)) == reliable
-    said = " ".join(_common([trial, Subject(names, options).trial(protocol=names[1])]))
-    assert (f"The links of {names[0]} were reliable" in said) == reliable
+    assert Subject(names, options).trial(protocol=names[1]).network == trial.network
 
 
 @pytest.mark.parametrize(
