@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from itertools import islice
 from typing import Any, Generic, TypeVar
 
 import msgspec
@@ -12,6 +13,8 @@ from .retry_policy import RetryPolicy, in_turn
 
 QUICK_RETRIES = 3
 """So many retries do not double the wait if later requests were served meanwhile: a message was probably lost."""
+WOKEN = 2
+"""So many of the requests that have backed off are retried with each answer, once the service is back."""
 
 
 class Call(msgspec.Struct, gc=False):
@@ -26,6 +29,7 @@ class Call(msgspec.Struct, gc=False):
         number: by which answers name it.
         server, sent: where its last try went, and when.
         due: when it is tried again.
+        woken: its backoff was cut short once.
         failures: the servers that have failed it, each with the time of that try.
     """
 
@@ -40,6 +44,7 @@ class Call(msgspec.Struct, gc=False):
     tries: int = 0
     doublings: int = 0
     postponed: bool = False
+    woken: bool = False
     failures: tuple[tuple[str, int], ...] = ()
 
 
@@ -60,7 +65,10 @@ class Caller(Node, Generic[C]):
         self.retry_policy = self._policy()
         self.open_calls: dict[int, C] = {}
         self._deadlines = Deadlines("retry", self._is_due)
-        self._latest_served = -NEVER  # when the latest of the served tries was sent
+        self._latest_served = -NEVER  # when the latest request was sent that needed no retry
+        self._latest_by: dict[str, int] = {}  # the same for each server
+        self._backed_off: dict[int, C] = {}
+        self._cut_off = False  # a connection broke, and nothing was served since
 
     # --- what a subclass may replace ---------------------------------------------------------------------------------
 
@@ -85,24 +93,34 @@ class Caller(Node, Generic[C]):
     def _call(self, ctx: Context, number: int, call: C) -> None:
         """Send a request until it is served or given up."""
         now = ctx.monotonic()
+        self._register(number, call, now)
+        self._try(ctx, call, now)
+
+    def _register(self, number: int, call: C, now: int) -> None:
         call.number, call.tries, call.doublings = number, 0, 0
         if call.deadline == NEVER:
             call.deadline = now + self.retry_policy.timeout
         self.open_calls[number] = call
-        self._try(ctx, call, now)
 
     def _try(self, ctx: Context, call: C, now: int) -> None:
         policy = self.retry_policy
         call.server, probed = self._route(call, now)
         call.sent, call.postponed = now, False
         call.tries += 1
-        wait = policy.wait(call.doublings)
-        if wait > policy.retry:  # requests that have failed together must not keep coming together
-            wait += int(ctx.rng.random() * wait / 2)
-        self._wait(ctx, call, now + wait, now)
+        self._wait(ctx, call, now + (self._backoff(ctx, call) if call.doublings else policy.retry), now)
         if probed:
             self._send(ctx, call, probed)
         self._send(ctx, call, call.server)
+
+    def _backoff(self, ctx: Context, call: C) -> int:
+        """A dead server is not overloaded, so the oldest request keeps asking, and an outage ends when it is back."""
+        policy = self.retry_policy
+        wait, down = policy.wait(call.doublings), self._cut_off or call.server in policy.broken
+        if wait == policy.retry or (down and call.number == next(iter(self.open_calls))):
+            return policy.retry
+        if not call.woken:
+            self._backed_off[call.number] = call
+        return wait + int(ctx.rng.random() * wait / 2)  # requests that failed together must not keep coming together
 
     def _route(self, call: C, now: int) -> tuple[str, str]:
         """The server of the next try, and a silent one that gets a copy, if any."""
@@ -140,8 +158,13 @@ class Caller(Node, Generic[C]):
         call = self.open_calls.pop(number, None)
         if call is not None:
             source = source or call.server
-            if call.sent > self._latest_served and call.tries == 1:
-                self._latest_served = call.sent
+            self._cut_off = False
+            if call.tries == 1:
+                self._latest_by[source] = call.sent
+                self._latest_served = max(self._latest_served, call.sent)
+            if self._backed_off:
+                self._backed_off.pop(number, None)
+                self._wake(ctx)
             # If it was asked before the others, they have had less time than it took.
             if call.failures and (source == call.server or source not in dict(call.failures)):
                 self._blame(ctx, call, but=source)
@@ -149,9 +172,20 @@ class Caller(Node, Generic[C]):
             self.retry_policy.served(source, number, ctx.monotonic(), first=call is not None)
         return call
 
+    def _wake(self, ctx: Context) -> None:
+        """Retry a few requests that later ones have overtaken, so that they do not sleep past their deadline."""
+        now = ctx.monotonic()
+        for number, call in list(islice(self._backed_off.items(), WOKEN)):
+            if number not in self.open_calls or call.postponed:
+                del self._backed_off[number]
+            elif call.sent < self._latest_served:
+                del self._backed_off[number]
+                call.woken = True
+                self._wait(ctx, call, call.sent + self.retry_policy.retry, now)
+
     def _blame(self, ctx: Context, call: C, but: str = "") -> None:
         for server, sent in call.failures:
-            if server != but:
+            if server != but and self._latest_by.get(server, -NEVER) <= sent:  # else only a message was lost
                 self.retry_policy.failed(server, sent, ctx.monotonic())
 
     def _postpone(self, ctx: Context, call: C, delay_s: float) -> None:
@@ -172,6 +206,7 @@ class Caller(Node, Generic[C]):
     def _retry(self, ctx: Context, call: C) -> None:
         """The last try has failed: make the next one, or give up."""
         now = ctx.monotonic()
+        self._backed_off.pop(call.number, None)
         if call.server and not call.postponed:
             call.failures = tuple((dict(call.failures) | {call.server: call.sent}).items())
         if now >= call.deadline or not self._may_repeat(ctx, call):
@@ -189,6 +224,7 @@ class Caller(Node, Generic[C]):
         """Avoid that server, and retry at once what another one can serve."""
         policy = self.retry_policy
         policy.disconnected(peer, ctx.monotonic())
+        self._cut_off = self._cut_off or peer in ctx.bootstrap
         for call in self.open_calls.values():
             if call.server == peer and policy.choose(call.servers) not in policy.silent:
                 self._postpone(ctx, call, 0.0)

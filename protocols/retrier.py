@@ -46,9 +46,10 @@ class Transmit(msgspec.Struct, frozen=True):
 
 
 class _Call(Call):
-    """``rotation`` has the servers of a call that avoids none of them."""
+    """``rotation`` has the servers of a call that avoids none of them; ``expired``: it is being given up."""
 
     rotation: tuple[str, ...] = ()
+    expired: bool = False
 
 
 class Retrier(Caller[_Call]):
@@ -72,16 +73,22 @@ class Retrier(Caller[_Call]):
         self.number += 1
         message, order = make(self.number, self.stamps.next(ctx)), tuple(servers)
         call = _Call(operation, message, order) if avoid else _Call(operation, message, rotation=order)
-        self._call(ctx, self.number, call)
+        self._register(self.number, call, ctx.monotonic())
+        self.retry(ctx, self.number)
 
     @on_timer("retry")
     def retry(self, ctx: Context, number: int) -> None:
         """Make the next try, or give up."""
-        self._retry(ctx, self.calls[number])
+        call = self.calls[number]
+        if call.tries:
+            self._retry(ctx, call)
+        else:
+            self._try(ctx, call, ctx.monotonic())
 
     def finish(self, ctx: Context, number: int, outcome: Outcome, *, source: str = "") -> None:
         """End the call of that number, which ``source`` has served. Late and duplicated answers end nothing."""
-        if (call := self._served(ctx, number, source)) is not None:
+        expired = number in self.calls and self.calls[number].expired
+        if (call := self.calls.pop(number) if expired else self._served(ctx, number, source)) is not None:
             ctx.cancel_timer("retry", number)
             ctx.emit(Answered(call.operation, outcome))
 
@@ -98,8 +105,9 @@ class Retrier(Caller[_Call]):
         ctx.emit(Transmit(call.operation, server, call.message))
 
     def _give_up(self, ctx: Context, call: _Call) -> None:
-        ctx.cancel_timer("retry", call.number)
-        ctx.emit(Answered(call.operation, Info("no answer in time")))
+        """Every call ends in :meth:`finish`, which a subclass may extend."""
+        call.expired, self.calls[call.number] = True, call
+        self.finish(ctx, call.number, Info("no answer in time"))
 
 
 class RetryingClient(Node):
@@ -121,11 +129,13 @@ class RetryingClient(Node):
 
     def call(self, ctx: Context, operation: int, servers: Sequence[str], make: Make, *, avoid: bool = False) -> None:
         """See :meth:`Retrier.call`."""
-        self.retrier.call(self.scope, operation, servers, make, avoid=avoid)
+        keywords = {"avoid": True} if avoid else {}  # a user's own retrier may not take them
+        self.retrier.call(self.scope, operation, servers, make, **keywords)
 
     def finish(self, ctx: Context, number: int, outcome: Outcome, *, source: str = "") -> None:
         """See :meth:`Retrier.finish`."""
-        self.retrier.finish(self.scope, number, outcome, source=source)
+        keywords = {"source": source} if source else {}
+        self.retrier.finish(self.scope, number, outcome, **keywords)
 
     @on_event("retrier", Transmit)
     def transmit(self, ctx: Context, child: str, event: Transmit) -> None:

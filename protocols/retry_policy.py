@@ -1,6 +1,6 @@
 """The one policy of all clients: how long to wait for an answer, which servers to avoid, and when to return to them.
 
-1. A client waits ``retry_s`` for the first answer. The wait doubles from there, up to 8 times that value, or up to
+1. A client waits ``retry_s`` for the first answer. The wait doubles from there, up to 4 times that value, or up to
    ``retry_cap_s`` where a protocol has that parameter.
 2. A server is *silent* once its connection has broken, or it has failed a request. Requests go to other servers then.
 3. From time to time a silent server gets a *probe*: a copy of a request that another server is serving, so that no
@@ -23,7 +23,7 @@ from .node import SECOND
 if TYPE_CHECKING:
     from random import Random
 
-LONGEST_WAIT = 8
+LONGEST_WAIT = 4
 """The limit of the backoff, as a multiple of ``retry_s``."""
 LONGEST_PAUSE = 4
 """The limit of the pause between two probes of a server, as a multiple of ``retry_s``."""
@@ -52,7 +52,7 @@ class RetryPolicy:
         self.retry = round(retry_s * SECOND)
         self.timeout = round(timeout_s * SECOND)
         self.cap = max(self.retry, round(cap_s * SECOND) or LONGEST_WAIT * self.retry)
-        self.first_pause = round((backoff_s or retry_s) * SECOND) // 4
+        self.first_pause = round(backoff_s * SECOND) // 4 or self.retry
         self.silent: dict[str, tuple[int, int]] = {}
         self.broken: dict[str, bool] = {}
         self.probes: dict[str, tuple[int, int]] = {}
@@ -61,7 +61,7 @@ class RetryPolicy:
         """How long to wait for an answer.
 
         >>> [RetryPolicy(1, 60).wait(doublings) // SECOND for doublings in range(5)]
-        [1, 2, 4, 8, 8]
+        [1, 2, 4, 4, 4]
         """
         return min(self.retry << min(doublings, 64), self.cap)
 

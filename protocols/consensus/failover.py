@@ -27,6 +27,8 @@ from ..retry_policy import RetryPolicy
 
 INITIAL_WINDOW = 8
 """How many of the requests that waited for a leader are sent to it at once."""
+LONGEST_WAIT = 8
+"""The limit of the backoff, as a multiple of ``retry_s``. The wait doubles only after each round of all servers."""
 
 
 class Request(Protocol):
@@ -77,7 +79,9 @@ class FailoverClient(Node, Generic[R]):
         self.servers = ctx.bootstrap
         self.leader = ""
         config = self.config
-        self._retry_policy = RetryPolicy(config.retry_s, config.operation_timeout_s, backoff_s=config.backoff_s)
+        self._retry_policy = RetryPolicy(
+            config.retry_s, config.operation_timeout_s, cap_s=LONGEST_WAIT * config.retry_s, backoff_s=config.backoff_s
+        )
         self.silent, self.broken = self._retry_policy.silent, self._retry_policy.broken
         self.named: dict[str, str] = {}  # whom each server took for the leader when it last refused
         self.scout, self.scouting = -1, 0  # the operation that searches for the leader, and until when

@@ -38,7 +38,7 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     Attributes:
         operation_timeout_s: seconds after which a client gives up on a query.
         retry_s: seconds without an answer after which a client tries another server. Doubles while no answer comes, up
-            to 8 times this value.
+            to 4 times this value.
     """
 
     operation_timeout_s: float = 5.0

@@ -140,12 +140,12 @@ def test_a_duplicate_within_the_window_is_a_violation() -> None:
 
 
 def test_lockless_is_held_to_its_acknowledgements(monkeypatch: pytest.MonkeyPatch) -> None:
-    send = lockless.Client._send
+    send = lockless.Client._ask
 
     def with_one_key(self: Any, ctx: Any, message: Any) -> None:
         send(self, ctx, msgspec.structs.replace(message, sequence=1) if isinstance(message, Store) else message)
 
-    monkeypatch.setattr(lockless.Client, "_send", with_one_key)
+    monkeypatch.setattr(lockless.Client, "_ask", with_one_key)
     result = bench.run_trial("lockless", clients=2, keys=1, duration=0.3, latency="1ms").result
     assert (result.checks["counted_once"], result.checks["no-lost-updates"]) == ("valid", "invalid")
     assert result.harm["lost_writes"].count == result.harm["lost_writes"].of - 2
@@ -176,8 +176,8 @@ def test_check_computes_a_verdict_and_does_not_copy_it(command: Any) -> None:
     honest = folder()
     assert command(f"check {honest}")[0] == 0
     shutil.move(honest, "honest")
-    assert command("run setnx --mutant " + next(each.name for each in setnx.family.mutants if each.seed == 1
-                   and "mutual-exclusion" in each.caught_by))[0] == 1  # fmt: skip
+    mutant = next(each for each in setnx.family.mutants if each.name == "restarted-at-once")
+    assert command(f"run setnx --mutant {mutant.name} --seed {mutant.seed}")[0] == 1
     shutil.copy(folder() / STORED, "honest")
     code, lines = command("check honest --html page.html")
     assert code == 1

@@ -10,7 +10,7 @@ import pytest
 from protocols.node import SECOND, Context, Info, Ok, on, on_request
 from protocols.parameters import Count, Delay, Parameters, Seconds, Share
 from protocols.requests import Read
-from protocols.retrier import RetrierConfig, RetryingClient
+from protocols.retrier import Retrier, RetrierConfig, RetryingClient
 from protocols.sessions import Evicted
 from tests.toys.rig import Rig
 
@@ -63,6 +63,29 @@ def test_after_an_eviction_the_outcome_is_unknown_and_stamps_catch_up() -> None:
     rig.receive("n1", Evicted(first.number, first.stamp + 60 * SECOND))
     assert isinstance(rig.replies[0][1], Info)
     assert rig.request(2, Read("k"))[0][1].stamp > first.stamp + 60 * SECOND
+
+
+def test_a_subclass_with_the_first_signatures_sees_every_try_and_every_end(monkeypatch: pytest.MonkeyPatch) -> None:
+    seen = []
+
+    class Own(Retrier):
+        def call(self, ctx: Context, operation: int, servers: Any, make: Any) -> None:
+            super().call(ctx, operation, servers, make)
+
+        def retry(self, ctx: Context, number: int) -> None:
+            seen.append("try")
+            super().retry(ctx, number)
+
+        def finish(self, ctx: Context, number: int, outcome: Any) -> None:
+            seen.append(outcome)
+            super().finish(ctx, number, outcome)
+
+    monkeypatch.setattr("protocols.retrier.Retrier", Own)
+    rig = client()
+    rig.receive(*rig.request(1, Read("k"))[0])
+    rig.request(2, Read("k"))
+    rig.advance(11 * SECOND)
+    assert seen == ["try", Ok(None), *["try"] * 5, Info("no answer in time")]
 
 
 class Config(Parameters, frozen=True, kw_only=True):

@@ -55,11 +55,11 @@ def fail_n1(rig: Rig) -> None:
     rig.receive("n2", Echo(0))
 
 
-def test_the_first_wait_is_exact_and_the_others_double_up_to_eight_times_that(rig: Rig) -> None:
+def test_the_first_wait_is_exact_and_the_others_double_up_to_four_times_that(rig: Rig) -> None:
     rig.request(1, Write("k", b"v"))
     times = [now for now in range(1, 5001) if rig.advance(MS)]
     assert times[0] == 100
-    for before, after, wait in zip(times, times[1:5], (200, 400, 800, 800), strict=False):
+    for before, after, wait in zip(times, times[1:5], (200, 400, 400, 400), strict=False):
         assert wait <= after - before <= 1.5 * wait
     assert set(targets(rig.sent)) == {"n1"} and len(rig.replies) == 1
 
@@ -79,13 +79,13 @@ def test_a_server_that_failed_gets_only_copies_with_growing_pauses(rig: Rig) -> 
         asked = read(rig, now, "n2")
         assert asked in (["n2"], ["n1", "n2"])
         probed += [now] * ("n1" in asked)
-    assert probed == [25, 125, 225, 425, 825, 1225]
+    assert probed == [100, 300, 700, 1100]
 
 
-@pytest.mark.parametrize(("delay_ms", "then"), [(99, ["n1"]), (101, ["n1", "n2"])])
+@pytest.mark.parametrize(("delay_ms", "then"), [(99, ["n1"]), (101, ["n2"])])
 def test_the_client_returns_if_a_probe_is_served_in_time(rig: Rig, delay_ms: int, then: list[str]) -> None:
     fail_n1(rig)
-    rig.advance(25 * MS)
+    rig.advance(100 * MS)
     assert read(rig, 1, "n2") == ["n1", "n2"]
     rig.advance(delay_ms * MS)
     rig.receive("n1", Echo(1))
@@ -110,9 +110,30 @@ def test_a_broken_connection_moves_at_once_only_what_may_move(rig: Rig) -> None:
 def test_silent_servers_are_asked_if_there_is_no_other(rig: Rig) -> None:
     for server in ("n1", "n2", "n3"):
         rig.disconnect(server)
-    assert targets(rig.request(1, Read("k")) + rig.advance(450 * MS)) == ["n1", "n2", "n3"]
+    assert targets(rig.request(1, Read("k")) + rig.advance(250 * MS)) == ["n1", "n2", "n3"]
     rig.receive("n3", Echo(1))
     assert read(rig, 2, "n3")[-1] == "n3"
+
+
+def test_a_server_that_has_served_a_later_request_is_not_avoided(rig: Rig) -> None:
+    rig.request(1, Read("k"))
+    rig.advance(MS)
+    read(rig, 2, "n1")
+    assert targets(rig.advance(99 * MS)) == ["n2"]
+    rig.receive("n2", Echo(1))
+    assert read(rig, 3, "n1") == ["n1"]
+
+
+@pytest.mark.parametrize("protocol", ["abd", "gossip", "leaderless"])
+def test_an_outage_ends_one_retry_after_the_servers_are_back(protocol: str) -> None:
+    options = {"latency": "10ms", "duration": 4, "param": {"retry_s": 0.2}, "fault": "crash servers at 1s for 2s"}
+    assert 1.95 < bench.run_trial(protocol, clients=1, **options).result.unavailable_s < 2.25
+
+
+def test_requests_do_not_sleep_past_their_deadline_once_new_ones_are_served() -> None:
+    options = {"latency": "1ms", "rate": 40, "clients": 1, "duration": 8, "fault": "retry-storm at 1s for 4500ms"}
+    operations = bench.run_trial("leaderless", **options).result.operations
+    assert operations.fail == operations.info == 0
 
 
 def test_the_share_of_a_silent_server_is_spread_over_all_others() -> None:

@@ -19,7 +19,7 @@ from protocols.node import Context, Ok
 from protocols.registry import load
 from tests.effort import amount
 
-BEGIN_S, FAILED_OVER_S, END_S, RETURNED_S, DURATION_S = 0.5, 2.5, 4.0, 6.5, 7.5
+BEGIN_S, FAILED_OVER_S, END_S, RETURNED_S, DURATION_S = 0.5, 2.5, 4.0, 6.5, 9.5
 PROMPT_S = 0.05
 """Ten times a calm request, and half of the shortest retry timer."""
 FAULTS = {"crash": "crash {}", "pause": "pause {}", "isolate": "isolate {} clients connected"}
@@ -123,7 +123,7 @@ def test_follower_reads_return_to_the_nearest_server(fault: str) -> None:
 
 
 def test_a_sticky_client_returns_to_its_own_replica() -> None:
-    frame = requests("causal", [during_the_fault("crash", "n1")])
+    frame = requests("causal", [during_the_fault("crash", "n1")], write_share=1)
     assert late(frame, FAILED_OVER_S, END_S - PROMPT_S) == []
     assert set(between(frame, RETURNED_S, DURATION_S).server) == {"n1", "n2", "n3"}
 

@@ -68,7 +68,7 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
 
     Attributes:
         retry_s: initial wait in seconds before an unanswered request is sent to the next server. Doubles while no
-            answer comes, up to 8 times this value.
+            answer comes, up to 4 times this value.
         operation_timeout_s: seconds after which a client gives up on an operation.
         demand: the guarantee that the run is checked against. promised: everything that holds while clocks stay within
             their bound. any-skew: only the order that holds at any skew; stale reads are then measured and are no

@@ -83,7 +83,7 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         cache_ttl_s: seconds for which a client serves a record from its cache. 0 turns the cache off.
         operation_timeout_s: seconds after which a client gives up on an operation.
         ask_again_s: seconds after which a client retries with every server that has not answered. Doubles while no
-            answer comes, up to 8 times this value.
+            answer comes, up to 4 times this value.
         backoff_s: seconds (with jitter) before a client repeats a lookup that the index could not answer yet.
     """
 

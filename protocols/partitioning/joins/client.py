@@ -21,7 +21,7 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
 
     Attributes:
         strategy: the strategy for joins that do not name one.
-        attempt_s: seconds without an answer after which a client retries. Doubles on each retry, up to 8 times this
+        attempt_s: seconds without an answer after which a client retries. Doubles on each retry, up to 4 times this
             value.
         attempts: a client gives up after this many times ``attempt_s``.
     """

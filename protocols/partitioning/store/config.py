@@ -137,7 +137,7 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         placement, partitions, initial: same as the server parameter of that name; it gives the client its initial
             routing table.
         operation_timeout_s: seconds after which a client gives up on an operation.
-        ask_again_s: seconds without an answer after which a client retries. Doubles while no answer comes, up to 8
+        ask_again_s: seconds without an answer after which a client retries. Doubles while no answer comes, up to 4
             times this value.
         backoff_s: seconds (with jitter) before a client retries a partition that is between two owners.
     """

@@ -36,7 +36,7 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
             version.
         operation_timeout_s: seconds after which a client gives up on an operation.
         retry_s: seconds after which a client asks again the servers that have not answered. Doubles while no answer
-            comes, up to 8 times this value.
+            comes, up to 4 times this value.
     """
 
     read_quorum: int = 0

@@ -27,7 +27,7 @@ def lives_partitioned(config: ServerConfig) -> bool:
         return False
     n = config.replicas
     one_less = all(
-        level not in ("LOCAL_QUORUM", "EACH_QUORUM") and required.replies(level, n) < n
+        not required.by_zone(level) and required.replies(level, n) < n
         for level in (config.read_level, config.write_level)
     )
     found = required.overlap(config.read_level, config.write_level, n) and remembers(config)

@@ -133,18 +133,15 @@ class Client(Caller[Pending]):
         ctx.send(server, call.message)
 
     def _coordinators(self, ctx: Context, message: Get | Put) -> tuple[str, ...]:
-        """All servers, in the order of ``routing``. A local level counts the replicas in its coordinator's zone."""
+        """The servers in the order of ``routing``. A local level counts the replicas in its coordinator's zone."""
         routing, at_random = self.config.routing, self.retry_policy.at_random
         local = message.level.startswith("LOCAL_")
-        if routing == "random" and local:
-            return (*at_random(ctx.rng, self.local), *(each for each in self.servers if each not in self.local))
         if routing == "random":
-            return at_random(ctx.rng, self.servers)
-        if routing == "near":
-            order = in_turn(self.servers, self.near)
-            return tuple(sorted(order, key=lambda each: each not in self.local)) if local else order
-        order = self.ring.preference(message.key)
-        return order if routing == "token" else (*at_random(ctx.rng, order[self.n :]), *order[: self.n])
+            return at_random(ctx.rng, self.local if local else self.servers)
+        order = in_turn(self.servers, self.near) if routing == "near" else self.ring.preference(message.key)
+        if routing == "outside":
+            return (*at_random(ctx.rng, order[self.n :]), *order[: self.n])
+        return tuple(sorted(order, key=lambda each: each not in self.local)) if local else order
 
     # --- answers -----------------------------------------------------------------------------------------------------
 

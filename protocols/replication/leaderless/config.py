@@ -200,7 +200,7 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         home_servers: the home server of each client, in turn. By default c1 has n1, c2 has n2 and so on, unless a
             server in another region is nearer to it.
         retry_s: initial wait in seconds before an unanswered request is sent to another server. Doubles while no answer
-            comes, up to 8 times this value.
+            comes, up to 4 times this value.
         clock: where timestamps come from, with lww. wall: the wall clock. lamport: a counter that continues from what
             the client has read. hlc: the later of the wall clock and what it has read. truetime: the latest possible
             time, and the write is sent once that has surely passed.

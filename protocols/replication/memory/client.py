@@ -42,7 +42,7 @@ class PositionClient(RetryingClient):
 
     @on_request(Read, Write)
     def request(self, ctx: Context, operation: int, request: Read | Write) -> None:
-        """Send it with the present position."""
+        """Every try goes to the same replica: another would not recognise a write, and broadcast it again."""
         if ctx.rng.random() < self.config.move_share:
             self.move(ctx, ctx.rng.randrange(len(ctx.bootstrap)))
         value = request.value if isinstance(request, Write) else None
@@ -50,16 +50,12 @@ class PositionClient(RetryingClient):
         def make(number: int, stamp: int) -> Call:
             return Call(number, stamp, self.position, request.key, value)
 
-        self.call(ctx, operation, self._replicas(ctx, request), make, avoid=True)
-
-    def _replicas(self, ctx: Context, request: Read | Write) -> tuple[str, ...]:
-        """A write stays with one replica: another would not recognise it, and broadcast it again.
-
-        So only a read can find out that a replica which the client has left is back.
-        """
-        replicas = in_turn(ctx.bootstrap, self.home)
-        present = self.retrier.retry_policy.choose(replicas) if self.config.failover else replicas[0]
-        return (present,) if isinstance(request, Write) else replicas[: replicas.index(present) + 1]
+        policy, replicas = self.retrier.retry_policy, in_turn(ctx.bootstrap, self.home)
+        replica = policy.choose(replicas) if self.config.failover else replicas[0]
+        self.call(ctx, operation, (replica,), make, avoid=True)
+        # So a replica that the client has left is probed by a read, under a number that no operation has.
+        if probed := policy.probe(replicas, replica, -self.retrier.number, ctx.monotonic()):
+            ctx.send(probed, Call(-self.retrier.number, self.retrier.stamps.last, self.position, request.key, None))
 
     @on(Answer)
     def answer(self, ctx: Context, source: str, answer: Answer) -> None:

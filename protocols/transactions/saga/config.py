@@ -108,7 +108,7 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         cancel_s: seconds after which a buyer who has heard nothing cancels the order; 0: never.
         worry_s: seconds after which a client asks at which step its order is stuck. 0 never asks.
         operation_timeout_s: seconds after which a client gives up on an operation. The saga continues regardless.
-        ask_again_s: seconds without an answer after which a client retries. Doubles while no answer comes, up to 8
+        ask_again_s: seconds without an answer after which a client retries. Doubles while no answer comes, up to 4
             times this value.
     """
 

@@ -49,7 +49,7 @@ def test_a_client_retries_after_retry_s_and_doubles_that_once_all_were_asked() -
 def test_a_client_that_asks_all_at_once_doubles_its_wait_each_time() -> None:
     rig = client("pbft", retry_s=0.03)
     rig.request(1, Write("k", b"v"))
-    first, second, third = (now for now in range(1, 310) if rig.advance(MS))
+    first, second, third, *_ = (now for now in range(1, 310) if rig.advance(MS))
     assert first == 30 and 60 <= second - first <= 90 and 120 <= third - second <= 180
 
 
