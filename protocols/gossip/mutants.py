@@ -43,7 +43,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("convergence",),
-        seed=3,
+        seed=1,
     ),
     Mutant(
         name="never-loses-interest",

@@ -177,7 +177,7 @@ def test_check_computes_a_verdict_and_does_not_copy_it(command: Any) -> None:
     assert command(f"check {honest}")[0] == 0
     shutil.move(honest, "honest")
     mutant = next(each for each in setnx.family.mutants if each.name == "restarted-at-once")
-    assert command(f"run setnx --mutant {mutant.name} --seed {mutant.seed}")[0] == 1
+    assert command(f"run setnx --mutant {mutant.name} --torture --seed {mutant.seed}")[0] == 1
     shutil.copy(folder() / STORED, "honest")
     code, lines = command("check honest --html page.html")
     assert code == 1

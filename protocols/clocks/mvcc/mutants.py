@@ -16,7 +16,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=((HEAR, "        return True\n"),),
         caught_by=("causal",),
         params={"clock": "hlc", "max_offset_s": 0.0},
-        seed=8,
+        seed=1,
     ),
     Mutant(
         name="clock-not-persisted",
@@ -24,7 +24,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="owner",
         edits=(('        bound = durable.get("clock", 0)\n', "        bound = 0\n"),),
         caught_by=("causal",),
-        seed=2,
+        seed=32,
         params={"clock": "lamport"},
     ),
     Mutant(
@@ -59,7 +59,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="owner",
         edits=(("        elif not self._waits(ctx, key, times[visible - 1], source, message):\n", "        else:\n"),),
         caught_by=("linearizable",),
-        seed=11,
+        seed=24,
         params=WAITING,
     ),
     Mutant(

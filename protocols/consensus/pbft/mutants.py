@@ -45,7 +45,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="quorum",
         edits=(("sum(not votes for votes in heard) >= q else None", "any(not votes for votes in heard) else None"),),
         caught_by=("committed_agree", "executed_agree", "linearizable"),
-        seed=176,
+        seed=333,
     ),
     Mutant(
         name="state-from-one",

@@ -35,7 +35,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="server",
         edits=(("if message.number <= peer.number or peer.estimator is None:", "if peer.estimator is None:"),),
         caught_by=("numbers_rise",),
-        seed=2,
+        seed=3,
     ),
     Mutant(
         name="never-trusted-again",
@@ -67,6 +67,6 @@ MUTANTS: tuple[Mutant, ...] = (
         file="server",
         edits=(('ctx.set_timer("expire", grace, name)', "pass"),),
         caught_by=("opinions",),
-        seed=122,
+        seed=136,
     ),
 )

@@ -69,7 +69,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("nothing_lost", "linearizable"),
-        seed=3,
+        seed=10,
         params=BUSY,
     ),
     Mutant(
@@ -112,7 +112,7 @@ MUTANTS: tuple[Mutant, ...] = (
         ),
         caught_by=("linearizable",),
         params=BUSY,
-        seed=6,
+        seed=3,
     ),
     Mutant(
         name="routed-by-another-hash",

@@ -115,6 +115,6 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(("_BOUNDED.rights(state, writer) if kind is _BOUNDED else kind.value(state)", "kind.value(state)"),),
         caught_by=("non-negative",),
         params={"resolution": "crdt", "counter": "bounded", "writes_at": "local"},
-        seed=4,
+        seed=17,
     ),
 )
