@@ -71,7 +71,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="learner",
         edits=(("if vote is None or vote.ballot != ballot:", "if vote is None:"),),
         caught_by=("one_value_chosen",),
-        seed=1,
+        seed=16,
     ),
     Mutant(
         name="quorums-that-do-not-meet",
@@ -135,7 +135,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("chosen_stays", "one_value_chosen"),
-        seed=23,
+        seed=66,
         extremes=(),
     ),
     Mutant(

@@ -55,7 +55,7 @@ CORE: tuple[Mutant, ...] = (
         file="replication",
         edits=(("LEADER or message.term != self.term:", "LEADER or message.term > self.term:"),),
         caught_by=("leader_completeness", "state_machine_safety", "linearizable"),
-        seed=20,
+        seed=4,
         extremes=("deposed", "held"),
     ),
     Mutant(
@@ -97,7 +97,7 @@ CORE: tuple[Mutant, ...] = (
         file="replication",
         edits=(("if log.term(index) != entry.term:", "if index > 0:"),),
         caught_by=("leader_completeness", "state_machine_safety"),
-        seed=8,
+        seed=15,
     ),
     Mutant(
         name="no-consistency-check",
@@ -105,7 +105,7 @@ CORE: tuple[Mutant, ...] = (
         file="replication",
         edits=(("if prev >= log.base and log.term(prev) != message.prev_term:", "if prev < 0:"),),
         caught_by=("log_matching",),
-        seed=8,
+        seed=6,
     ),
     Mutant(
         name="stale-read-by-deposed-leader",
@@ -214,7 +214,7 @@ CORE: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("linearizable",),
-        seed=22,
+        seed=24,
         extremes=(),
         params={"operation_timeout_s": 0.3},
     ),

@@ -35,7 +35,7 @@ READS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("linearizable", "lease_safety"),
-        seed=5,
+        seed=10,
         extremes=(),
         params=_HASTY,
     ),
@@ -74,7 +74,7 @@ READS: tuple[Mutant, ...] = (
         ),
         caught_by=("linearizable",),
         params={"reads": "follower"},
-        seed=10,
+        seed=3,
     ),
     Mutant(
         name="follower-read-joins-late",

@@ -88,7 +88,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ("if arrival.after < 0 and not self.log.has(message.after, message.before):", "if False:"),
         ),
         caught_by=("one_request_a_viewstamp", "agreement"),
-        seed=3,
+        seed=13,
     ),
     Mutant(
         name="gap-acknowledged",

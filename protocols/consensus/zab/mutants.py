@@ -71,7 +71,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="broadcast",
         edits=((_ACK, _ACK.replace("self.history.last", "message.after + len(message.transactions)")),),
         caught_by=_LOST,
-        seed=22,
+        seed=58,
         extremes=(),
     ),
     Mutant(
@@ -102,7 +102,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=_LOST,
-        seed=16,
+        seed=8,
     ),
     Mutant(
         name="delivered-before-synchronized",

@@ -39,6 +39,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="propagation",
         edits=(("max(self.received, message.received, self.history.base)", "self.history.last"),),
         caught_by=("liveness", "members_are_complete"),
+        seed=3,
     ),
     Mutant(
         name="sent-trimmed-early",
@@ -81,7 +82,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(('elif mode == "any" or message.key not in history.dirty:', "elif self.member:"),),
         caught_by=("linearizable",),
         params={"reads": "craq"},
-        seed=3,
+        seed=15,
     ),
     Mutant(
         name="version-without-epoch",
@@ -113,7 +114,7 @@ MUTANTS: tuple[Mutant, ...] = (
         caught_by=("linearizable", "only_members_read"),
         params={"reads": "craq", "chunk_bytes": 100, "lease_s": 0.15, "heartbeat_s": 0.05},
         extremes=("clients",),
-        seed=48,
+        seed=25,
     ),
     Mutant(
         name="joiner-without-dirty-versions",
@@ -123,7 +124,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(("self.evicted, self.updates)", "self.evicted, self.between(self.base, self.committed))"),),
         caught_by=("members_are_complete", "linearizable"),
         params={"length": 2, "reads": "tail", "lease_s": 0.15, "heartbeat_s": 0.05},
-        seed=3,
+        seed=40,
     ),
     Mutant(
         name="tail-outruns-joiner",

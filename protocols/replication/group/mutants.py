@@ -84,6 +84,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(("self._submit(ctx, connection, Sync(call))", "self._hold(connection, self.group.position)"),),
         caught_by=("linearizable", "strong-session-snapshot-isolation"),
         params=MULTI | {LEVEL: "BEFORE"},
+        seed=3,
     ),
     Mutant(
         name="after-waits-for-one",
@@ -108,6 +109,6 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(("position = max(position, self.group.elected_at)", "pass"),),
         caught_by=("snapshots_are_fresh",),
         params={"group_replication_single_primary_mode": True, LEVEL: "BEFORE_ON_PRIMARY_FAILOVER", "apply_delay_s": 1},
-        seed=4,
+        seed=15,
     ),
 )

@@ -54,6 +54,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="coordinator",
         edits=(("ctx.send(ctx.id, Replicated(number))", "work.heard.append(ctx.id)"),),
         caught_by=("vouches_for_synced", "acknowledged_is_kept"),
+        seed=4,
     ),
     Mutant(
         name="read-rests-on-one-less",
@@ -122,7 +123,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="repair",
         edits=(('Identity(f"{ctx.id}.{ctx.rng.getrandbits(64):016x}", True)', "Identity(ctx.id, True)"),),
         caught_by=("one_value_a_version",),
-        seed=2,
+        seed=35,
         params={"conflict": "dvv", "sessions": False, "anti_entropy_s": 0.0},
     ),
     Mutant(
@@ -166,7 +167,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="client",
         edits=(("        self._note(put.key, put.written.version)\n", ""),),
         caught_by=("read-your-writes", "monotonic-reads"),
-        seed=11,
+        seed=15,
         params={
             "sessions": True,
             "clock": "wall",

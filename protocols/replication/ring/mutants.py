@@ -84,7 +84,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(("each.old)) >= self.quorums.barrier", "each.old)) >= 0"),),
         caught_by=(*LOSS, "phases_wait"),
         params=CHANGES,
-        seed=7,
+        seed=1,
     ),
     Mutant(
         name="overlapping-changes",

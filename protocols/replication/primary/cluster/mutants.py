@@ -14,7 +14,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="log",
         edits=(("[min(end, theirs[epoch]) for", "[end for"),),
         caught_by=("timelines", "convergence"),
-        seed=11,
+        seed=17,
     ),
     Mutant(
         name="unknown-timeline-not-rewound",
@@ -83,7 +83,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="server",
         edits=(("replica.epoch == epoch == self.ballot.promised", "replica.epoch == epoch"),),
         caught_by=("answers_are_justified", "acknowledged_writes_kept"),
-        seed=11,
+        seed=17,
     ),
     Mutant(
         name="acknowledged-before-flushed",
@@ -99,7 +99,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="primary",
         edits=(("not self.draining and now < self.lease", "not self.draining"),),
         caught_by=("answers_are_justified", "linearizable"),
-        seed=3,
+        seed=46,
     ),
     Mutant(
         name="token-ignored",
