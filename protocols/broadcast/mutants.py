@@ -140,7 +140,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="consensus",
         edits=(("if vectors.descends(tuple(self.buffer.stable.items()), delivered):", "if delivered:"),),
         caught_by=("broadcast",),
-        seed=1,
+        seed=3,
         params={"order": "consensus", "snapshot_entries": 20},
     ),
 )

@@ -35,7 +35,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="coordinator",
         edits=(('"ongoing" and request.epoch == self.epoch:', '"ongoing" and request.epoch >= self.granted[1]:'),),
         caught_by=_EITHER,
-        seed=27,
+        seed=49,
         params=_IMPATIENT,
     ),
     Mutant(
@@ -44,7 +44,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="partition",
         edits=(("marker.epoch <= state.epoch:", "marker.epoch < state.epoch:"),),
         caught_by=_EITHER,
-        seed=11,
+        seed=6,
         params=_IMPATIENT,
     ),
     Mutant(
@@ -82,7 +82,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("log",),
-        seed=1,
+        seed=5,
     ),
     Mutant(
         name="read-past-the-stable-offset",

@@ -18,7 +18,7 @@ MUTANTS = (
         edits=(('self._end(ctx, task, Info("the store did not answer the write"))', "self._retry(ctx, task)"),),
         caught_by=("no-lost-updates",),
         params={"attempt_s": 0.06},
-        seed=8,
+        seed=9,
     ),
     Mutant(
         name="lease-from-answer",

@@ -24,7 +24,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=((" or not self.owns(read.item):", ":"),),
         caught_by=("mutual-exclusion",),
         params=EXPIRING | {"grace_s": 0.0},
-        seed=11,  # as Curator, which gives up by itself
+        seed=1,  # as Curator, which gives up by itself
     ),
     Mutant(
         name="release-not-retried",

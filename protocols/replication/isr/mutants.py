@@ -43,7 +43,7 @@ MUTANTS: tuple[Mutant, ...] = (
         ),
         caught_by=("epochs_are_fenced", "logs_match", *_COMPLETE),
         params=_QUICK,
-        seed=18,
+        seed=48,
     ),
     Mutant(
         name="joins-at-watermark",
