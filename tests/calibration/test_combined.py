@@ -23,6 +23,8 @@ BRIEF = "pause n1 at 200ms for 5ms every 500ms"
 SEARCH = {"seeds": 1, "runtime": "sim", "jobs": 1, "nodes": 1, "arrival": "constant", "invariants": False}
 NARROW = {"bandwidth": 500_000, "value_bytes": 10_000, "workload": "write-only"}
 """Each link carries 50 writes per second."""
+HASTY = {"retry_s": 0.01}
+"""A client of ``leaderless`` repeats a write before it has crossed such a link, and each copy is replicated."""
 
 
 def queue(rate: float, *faults: str, service_s: float = 0.01, **options: Any) -> Result:
@@ -70,18 +72,18 @@ def test_a_collapse_is_overload(rate: int, service_s: float, duration: int, faul
 
 @pytest.mark.parametrize(("rate", "bandwidth"), [(35, 500_000), (8, 50_000)])
 def test_a_link_that_retransmissions_swamp_is_overload(rate: int, bandwidth: int) -> None:
-    result, _ = run("paxos", rate=rate, bandwidth=bandwidth, value_bytes=10_000, workload="write-only", duration=8)
+    result, _ = run("leaderless", rate=rate, param=HASTY, duration=8, **{**NARROW, "bandwidth": bandwidth})
     assert (result.overloaded, result.checks["liveness"]) == (True, "unknown")
 
 
 def test_a_closed_loop_that_swamps_a_link_is_no_violation() -> None:
-    result, _ = run("paxos", clients=64, bandwidth=500_000, value_bytes=10_000, workload="write-only", duration=3)
+    result, _ = run("leaderless", clients=64, param=HASTY, duration=3, **NARROW)
     assert result.checks["liveness"] == "unknown"
 
 
 def test_a_liveness_phase_that_swamps_a_link_is_no_violation() -> None:
     """The load takes a quarter of the link. Then all clients write at once, and retransmissions do the rest."""
-    result, _ = run("paxos", rate=12, clients=32, arrival="constant", duration=3, **NARROW)
+    result, _ = run("leaderless", rate=12, clients=32, param=HASTY, arrival="constant", duration=3, **NARROW)
     assert result.utilization["link"].share == pytest.approx(0.25, abs=0.05)
     assert (why_not_sustained(result), result.checks["liveness"]) == ("", "unknown")
     assert verdict_line(result).plain.endswith("try fewer --clients")
