@@ -132,7 +132,10 @@ class SizePerSecond(Finite):
         if bits := re.fullmatch(r"([\d.]+\s*(?i:[kmg]i?)?)(?:(?i:bits?(?:/s|/sec)?)|bps|b/s)", str(value).strip()):
             return SIZE.convert(f"{bits[1]}B", param, ctx) / 8
         if isinstance(value, str) and re.fullmatch(r"[\d.]+\s*[A-Za-z/]+", value.strip()):
-            return float(SIZE.convert(value.strip().removesuffix("/s"), param, ctx))
+            try:
+                return float(SIZE.convert(value.strip().removesuffix("/s"), param, ctx))
+            except click.BadParameter as error:
+                self.fail(f"{error.message}, or bits, as in 100Mbit (kbit, Mbit, Gbit)", param, ctx)
         return super().convert(value, param, ctx)
 
 

@@ -276,6 +276,7 @@ class Family:
         tolerated_crashes: (server config, client config, servers) -> how many servers may crash at once, whichever they
             are, with every request served after the failover. None: not declared. The conformance battery tests it.
         datagrams: whether its real counterparts send datagrams, so that it keeps plain links beside a real server.
+        leader_serves: whether requests pass through the leader. If it only keeps metadata, its region does not matter.
     """
 
     name: str
@@ -339,6 +340,7 @@ class Family:
     quorum: Callable[[Any, int], int] | None = None
     tolerated_crashes: Callable[[Any, Any, int], int] | None = None
     datagrams: bool = False
+    leader_serves: bool = True
 
     def __post_init__(self) -> None:
         if self.server_config is Parameters:

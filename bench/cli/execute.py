@@ -28,6 +28,7 @@ from ..trial.mutation import load_family
 from ..trial.programs import is_program
 from ..trial.record import RunRecord
 from ..trial.remedies import notes
+from ..trial.zones import zones_across_regions
 from ..units import format_duration, plural
 from ..workload.loads import kind_of
 from . import Interrupted, programs
@@ -120,7 +121,7 @@ def execute(
     if not output.quiet:
         family = load_family(trial.protocol, trial.mutant)
         derived = (*notes(trial, family), *caveats(trial, family), *stated(trial, family), *_of_system(trial))
-        derived += programs.notes(trial)
+        derived += (*programs.notes(trial), *zones_across_regions(trial, family))
         where = filter(None, [placement(trial.network, trial.nodes, trial.workload.clients)])
         read = (*told(trial.network), *where, *input_notes(vars(options)), *run_notes(trial))
         for doubt in (*read, *_long(options), *doubts(trial), *derived, *filter(None, [announcement([trial])])):

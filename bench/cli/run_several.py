@@ -13,8 +13,9 @@ from ..execution.preloads import announcement
 from ..explanation import check_explainable
 from ..metrics.longest_outage import outages_text
 from ..report import sharing
+from ..report.differences import unequal_timers
 from ..report.log_coverage import run_notes
-from ..report.reservations import resending
+from ..report.reservations import misplaced_zones, resending
 from ..report.schedule import remarks
 from ..report.setup import differing_loads, placements
 from ..results.table import Cell, Column, Table
@@ -102,7 +103,8 @@ def run_beside(
         out.print(programs.ALIKE)
     said = (*placements(wanted), *input_notes(given), *run_notes(wanted[0]), *differing_loads(wanted))
     said += tuple(sharing.cautions([(subject(result.spec), [result]) for result in results]))
-    for sentence in (*resending(results), *said, *remarks(results)):
+    said += tuple(f"{trial.protocol}: {each}" for trial in wanted for each in misplaced_zones(trial))
+    for sentence in (*resending(results), *unequal_timers(wanted), *said, *remarks(results)):
         out.print(sentence, markup=False, soft_wrap=True)
     if any(result.latency_s.p99 is None for result in results):
         out.print("A dash stands for a percentile that too many failed requests leave unknown.")

@@ -12,6 +12,8 @@ from .spread import MEAN, MEDIAN, Statistic
 P99 = 0.99
 ENOUGH = 100
 """Pings that a p99 needs."""
+FAR = 0.1
+"""Beside a median and a p99, another statistic is shown only if it is missed by more than this share."""
 _NAMES: dict[Statistic, str] = {MEDIAN: "median", MEAN: "mean", 0.9: "p90", 0.95: "p95", P99: "p99"}
 
 Known = Mapping[Statistic, float]
@@ -20,9 +22,11 @@ Known = Mapping[Statistic, float]
 
 def known_of(trips: Sequence[int], *, single: bool = True) -> Known:
     """Of single pings, or of those that were made up from means."""
+    mean = sum(trips) / len(trips)
     if not single:
-        return {MEAN: sum(trips) / len(trips)}
-    return dict(zip(MATCHED[: 1 + (len(trips) >= ENOUGH)], percentiles(trips).tolist(), strict=False))
+        return {MEAN: mean}
+    median, p90, p99 = percentiles(trips, (MEDIAN, 0.9, P99)).tolist()
+    return {MEDIAN: median, MEAN: mean, 0.9: p90, P99: p99} if len(trips) >= ENOUGH else {MEDIAN: median}
 
 
 def fit_notes(links: Mapping[str, tuple[Known, Empirical]], *, directed: bool = False) -> list[str]:
@@ -40,6 +44,9 @@ def fit_notes(links: Mapping[str, tuple[Known, Empirical]], *, directed: bool = 
 
     worst = max(both, key=error)
     known, injected = both[worst]
+    if all(each in known for each in MATCHED):
+        far = [each for each in _NAMES if each in known and abs(injected[each] - known[each]) > FAR * known[each]]
+        known = {each: known[each] for each in (*MATCHED, *far)}
     which = f" {worst}" * bool(worst) + f", the worst match of {plural(len(both), 'link')}" * (len(both) > 1)
     kind = "One-way delays" if directed else "Round trips"
     if links[worst][1].trace is not None:

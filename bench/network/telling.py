@@ -80,7 +80,7 @@ def _measured(name: str, latency: Latency | None) -> Iterator[str]:
             how += f" with {_short(down)} of outages"
     lost = f"; {_share(1 - (1 - loss) ** 2)} of round trips are lost, {_share(loss)} of messages" if loss else ""
     middle = _short(round(statistics.median(latency.samples)))
-    yield f"{name}: {len(latency.samples)} delays, one way {_range(latency.samples)} (median {middle}), {how}{lost}"
+    yield f"{name}: one-way delays of {_range(latency.samples)} (median {middle}), {how}{lost}"
 
 
 def _logged(regions: Regions) -> str:

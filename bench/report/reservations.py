@@ -8,8 +8,10 @@ from __future__ import annotations
 import math
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 
+from ..errors import UsageError
 from ..faults.spec import LossyLink
 from ..metrics.guarded import RESOURCE_LOST
 from ..network.latency import loss_of
@@ -18,6 +20,7 @@ from ..summary import Group
 from ..trial import Result, Trial
 from ..trial.leader_region import can_place_leader
 from ..trial.programs import server_names
+from ..trial.zones import zones_across_regions
 from ..units import plural
 from .log_coverage import TO_TEST, coverage, worst_command
 from .setup import family_of
@@ -90,6 +93,8 @@ def _leaders(compared: Compared) -> Iterator[str]:
         return
     by_region: dict[str, list[_Led]] = {}
     for group, spec in zip(compared.groups, compared.specs, strict=True):
+        if (family := family_of(spec)) is not None and not family.leader_serves:
+            continue
         regions = regions_of(spec.network, spec.nodes)
         if len(set(regions)) > 1 and (counts := Counter(filter(None, map(_leader_region, group.counted)))):
             for region in dict.fromkeys(regions):
@@ -111,6 +116,25 @@ def _leaders(compared: Compared) -> Iterator[str]:
     families = [family_of(each.group.trials[0].spec) for each in (most, least)]
     if not (most.chosen or least.chosen) and all(each and can_place_leader(each) for each in families):
         yield "To place them alike, add leader_region=REGION."
+
+
+# --- zones ------------------------------------------------------------------------------------------------------------
+
+
+def misplaced_zones(trial: Trial) -> list[str]:
+    """A sentence if a level counts by zones that span regions."""
+    with suppress(UsageError):  # a stored trial whose parameters this version does not have
+        if (family := family_of(trial)) is not None:
+            return zones_across_regions(trial, family)
+    return []
+
+
+def _zones(compared: Compared) -> list[str]:
+    """Of the first cell concerned."""
+    for group, spec in zip(compared.groups, compared.specs, strict=True):
+        if said := misplaced_zones(spec):
+            return [f"With {quoted(group.name)}, {said[0]}"]
+    return []
 
 
 # --- locks ----------------------------------------------------------------------------------------------------------
@@ -179,6 +203,7 @@ def _resending(compared: Compared) -> Iterator[str]:
 RULES: tuple[Callable[[Compared], Iterable[str]], ...] = (
     _part_of_a_log,
     _leaders,
+    _zones,
     _guarded_resource,
     _bandwidth,
     _resending,

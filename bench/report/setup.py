@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
+from itertools import zip_longest
 from typing import Any
 
 from protocols.family import Family
@@ -18,9 +19,11 @@ from ..results.result import SweepResult
 from ..trial import Trial
 from ..trial.mutation import brought, load_family
 from ..trial.programs import is_program
+from ..units import plural
 from ..workload.kind import Mix
 from ..workload.loads import REGISTER, kind_of, mix_of, served
 from .model import number_text, seconds_text, world
+from .wording import quoted
 
 FAULTS_SHOWN = PROTOCOLS_SHOWN = 6
 VALUES_SHOWN = 12
@@ -125,11 +128,23 @@ def _placement(trial: Trial) -> str:
     return placement(trial.network, trial.nodes, trial.workload.clients)
 
 
-def placements(trials: Iterable[Trial]) -> list[str]:
-    """A sentence for each way in which these trials place their servers and clients in regions."""
-    found = [text for text in dict.fromkeys(map(_placement, trials)) if text]
+def placements(trials: Iterable[Trial], cells: Iterable[str] = ()) -> list[str]:
+    """A sentence for each way in which these trials place their servers and clients in regions.
+
+    ``cells`` names the cell of each trial, which is said if the ways differ.
+    """
+    ways: dict[str, list[str]] = {}
+    for text, cell in zip_longest(map(_placement, trials), cells, fillvalue=""):
+        ways.setdefault(text, []).append(cell)
+    found = [f"{_for_cells(own) * (len(ways) > 1)}Regions of the {text}." for text, own in ways.items() if text]
     more = [f"{len(found) - PLACEMENTS_SHOWN} more placements are on the pages of the trials."]
-    return [f"Regions of the {text}." for text in found[:PLACEMENTS_SHOWN]] + more * (len(found) > PLACEMENTS_SHOWN)
+    return found[:PLACEMENTS_SHOWN] + more * (len(found) > PLACEMENTS_SHOWN)
+
+
+def _for_cells(cells: Iterable[str]) -> str:
+    first, *others = dict.fromkeys(cells)
+    more = f" and {plural(len(others), 'other cell')}" * bool(others)
+    return f"For {quoted(first)}{more}: " if first else ""
 
 
 def faults_text(trial: Trial) -> str:

@@ -49,7 +49,9 @@ def check_leader_region(trial: Trial, family: Family) -> None:
         raise unknown_name("leader_region", region, zones)
     if not zones[region]:
         occupied = ", ".join(name for name, servers in zones.items() if servers)
-        raise Refused(f"leader_region {region} has no server: the servers are in {occupied}, so raise --nodes")
+        raise Refused(
+            f"leader_region {region} has no server: choose one of {occupied}, or put one there with --server-regions"
+        )
 
 
 def _servers_by_region(trial: Trial) -> dict[str, tuple[str, ...]]:

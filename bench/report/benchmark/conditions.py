@@ -101,7 +101,9 @@ def facts(result: SweepResult, groups: Sequence[Group]) -> list[str]:
     # Two trials of a cell show whether a script varies it by the seed.
     trials = [each.spec for group in groups for each in group.trials[:2] if each.protocol]
     labels = [group.variant for group in groups for each in group.trials[:2] if each.protocol]
-    said += [*_common(trials), *placements(trials), *_load(trials), *_schedule(trials), *differences(trials, labels)]
+    cells = [group.name for group in groups for each in group.trials[:2] if each.protocol]
+    said += [*_common(trials), *placements(trials, cells), *_load(trials), *_schedule(trials)]
+    said += differences(trials, labels)
     said += differing_loads(trials) if result.description.command else []  # a script explains its own cells
     return [*said, *result.description.stated, *skipped_text(result.description.skipped)]
 

@@ -53,6 +53,7 @@ family = Family(
     allows=allows,
     functions=("read", "write"),
     leader=lambda view: view.leads,
+    leader_serves=False,
     recovery=("log/suspected", "log/elected", "log/committed"),
     tolerates=lambda n: 1 if n >= 3 else 0,
     lives_partitioned=lives_partitioned,

@@ -7,8 +7,10 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from click.testing import CliRunner
 
 import bench
+from bench.cli import main
 from bench.cli.axes import Subject
 from bench.cli.command import command_of
 from bench.cli.protocol_study import study_of
@@ -202,3 +204,38 @@ def test_protocols_under_loss_are_compared_by_their_resending(
     swept = bench.run_sweep(["raft", "chain"], axes, out=tmp_path, **options, **QUICK)
     assert ("own resending. With --reliable" in answer(swept)) == said
     assert {bool(row.result.spec.network.reliable) for row in swept.rows} == {False, bool(axes)}
+
+
+def printed(command: str) -> str:
+    result = CliRunner().invoke(main, [*command.split(), "--rate", "20", "--duration", "1"])
+    assert result.exit_code == 0, result.output
+    return " ".join(result.output.split())
+
+
+@pytest.mark.parametrize("command", ["run", "sweep --runtime sim --seeds 1 --jobs 1"])
+@pytest.mark.parametrize(
+    ("level", "zones", "said"),
+    [("LOCAL_QUORUM", "VA,EU", True), ("LOCAL_QUORUM", "VA,VA,EU,EU", False), ("QUORUM", "VA,EU", False)],
+)
+def test_a_zone_that_spans_regions_is_named(
+    command: str, level: str, zones: str, said: bool, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.chdir(tmp_path)
+    where = "--network ec2-2013 --server-regions VA:2+EU:2"
+    text = printed(f"{command} leaderless {where} --param write_level={level} --param zones={zones}")
+    assert ("zone VA has servers in both VA and EU" in text) == ("Give --param zones=VA,VA,EU,EU " in text) == said
+
+
+def test_a_run_of_several_says_that_timers_differ(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    assert "bench sweep makes them equal" in printed("run raft chain --loss .02")
+    assert "timers differ" not in printed("run raft chain --loss .02 --param retry_s=0.2")
+
+
+def test_a_leader_that_serves_no_request_is_not_compared(island: Path, tmp_path: Path) -> None:
+    assert "began in" not in answer(bench.run_sweep(["ring", "vr"], out=tmp_path / "out", network=island, **QUICK))
+
+
+def test_placements_that_differ_name_their_cells(tmp_path: Path) -> None:
+    text = printed(f"sweep raft nodes=1,3 --network ec2-2013 --runtime sim --seeds 1 --jobs 1 --out {tmp_path}")
+    assert "For nodes 1: Regions of the servers: n1 in VA;" in text

@@ -93,7 +93,7 @@ def test_a_study_says_what_was_read_and_estimates_rates_from_it(capsys, monkeypa
     Path("ping.csv").write_text("time,rtt_ms\n0,2\n1,4\n")
     options = studies.TuneOptions(["stall=own.csv", "network=ping.csv"], dry_run=True)
     studies.execute(load(ELECTION), options)
-    assert capsys.readouterr().out.startswith(f"{READ}; stall_s is the longest\nread ping.csv: 2 delays")
+    assert capsys.readouterr().out.startswith(f"{READ}; stall_s is the longest\nread ping.csv: one-way delays of")
     stalls = studies.resolve(load(ELECTION), options).stalls
     assert (stalls.longest, stalls.observed_s) == ((7, 1, 1), 3600)
 

@@ -200,3 +200,15 @@ def test_all_links_of_a_network_move_to_the_outage_of_one(tmp_path: Path) -> Non
     path = saved(tmp_path, "time,from,to,rtt_ms", *rows)
     regions: Any = bench.make_trial("raft", network=path, duration=8, trace_order="worst").network.regions
     assert {each.trace.start for each in regions.logged()} == {48 * S}
+
+
+def test_a_mean_and_a_p90_that_the_fit_misses_are_shown(tmp_path: Path) -> None:
+    """If 30% of the round trips met a slow delay, over 1% would meet two."""
+    said = " ".join(input_notes({"latency": saved(tmp_path, "rtt_ms", *[10] * 140, *[100] * 60)}))
+    assert "mean 37ms / " in said
+    assert "p90 100ms / " in said
+
+
+def test_an_unknown_unit_of_bandwidth_names_bits_too() -> None:
+    with pytest.raises(UsageError, match=r"MB.*100Mbit"):
+        bench.make_trial("raft", bandwidth="100Mb")

@@ -57,7 +57,7 @@ def test_a_trial_whose_leader_could_not_be_moved_is_void() -> None:
         ("etcd", {"network": NETWORK, "leader_region": "VA"}, "does not apply to etcd"),
         ("raft", {"leader_region": "VA"}, "needs a network with regions"),
         ("raft", {"network": NETWORK, "leader_region": "JP"}, "unknown leader_region 'JP'"),
-        ("raft", {"network": "ec2-2013", "leader_region": "JP"}, "JP has no server"),
+        ("raft", {"network": "ec2-2013", "leader_region": "JP"}, "JP has no server.*--server-regions"),
     ],
 )
 def test_refusals(protocol: str, options: dict[str, Any], message: str) -> None:
