@@ -99,13 +99,16 @@ class Arrival(Generic[E]):
         goal: where the log ended when its first page left: it is whole when it goes up to there, though it has grown.
         snapshot: holds what is before them, if that was gone there.
         patience: ns to wait for an answer at first.
-        page: bytes to ask for. They double while that costs little time.
+        page: bytes to ask for. They double while that costs little time, and halve when an answer is overdue.
         fastest: ns that the fastest answer took, which stands for the round trip.
+        twice: whether the last request was a repetition. Its answer is then not timed, because it may be a slow one to
+            the first (Karn's rule). The next may queue behind a second copy, and so gets twice the time.
+        wait: ns to wait for the answer to the last request.
     """
 
     __slots__ = (
         "_index", "_pieces", "after", "asked", "entries", "fastest", "goal", "page", "patience", "repeated", "snapshot",
-        "source", "term",
+        "source", "term", "twice", "wait",
     )  # fmt: skip
 
     def __init__(self, source: str, term: int, patience: int) -> None:
@@ -115,6 +118,7 @@ class Arrival(Generic[E]):
         self.snapshot: Snapshot | None = None
         self.asked = -1
         self.repeated = 0
+        self.twice, self.wait = False, patience
         self.page, self.fastest = FIRST_PAGE, patience
         self._index = 0
         self._pieces: list[bytes] = []
@@ -126,19 +130,22 @@ class Arrival(Generic[E]):
 
     def ask(self, ctx: Context, after: int, spans: tuple[tuple[int, int], ...]) -> None:
         """Ask for what comes next. If nothing has come yet: our own log is right up to ``after`` and goes on so."""
-        if self.asked >= 0 and not self.repeated:
+        if self.repeated:
+            self.page = max(FIRST_PAGE, self.page // 2)
+        elif self.asked >= 0 and not self.twice:
             took = ctx.monotonic() - self.asked
             self.fastest = min(self.fastest, took)
             if took - self.fastest < self.patience // QUEUED:
                 self.page = min(2 * self.page, LARGEST_PAGE)
-        self.asked = ctx.monotonic()
+        self.wait = self.patience << min(max(self.repeated, self.twice), LONGEST)
+        self.asked, self.twice = ctx.monotonic(), self.repeated > 0
         if self.after >= 0:
             after, spans = self.last, ()
         ctx.send(self.source, GetState(self.term, after, spans, self._index, sum(map(len, self._pieces)), self.page))
 
     def overdue(self, ctx: Context) -> bool:
         """Whether to ask, for the first time or again. An answer may only be slow, so each time we wait longer."""
-        if self.asked >= 0 and ctx.monotonic() - self.asked < self.patience << min(self.repeated, LONGEST):
+        if self.asked >= 0 and ctx.monotonic() - self.asked < self.wait:
             return False
         self.repeated += self.asked >= 0
         return True

@@ -106,8 +106,10 @@ class Synchronization(Core):
         self._extend(ctx, message.after, message.transactions)
         if self.history.last >= message.length:
             self.arrival = None
-        elif self.history.last > had:
+        elif message.after == had < self.history.last:
             self._ask(ctx, self._arriving())
+        elif self.history.last > had:
+            self._fetch(ctx)  # it answers an older request: to ask at once would have every further page sent twice
 
     @on(Piece)
     def piece(self, ctx: Context, source: str, message: Piece) -> None:

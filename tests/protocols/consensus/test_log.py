@@ -132,6 +132,21 @@ def test_it_is_asked_for_again_after_longer_and_longer_waits() -> None:
     assert asked == [0, 100, 300, 700, 1500, 2300]
 
 
+def test_a_slow_page_is_not_taken_for_a_fast_answer_to_the_repeated_request() -> None:
+    log, ctx = log_of(0, 0)
+    arrival: Arrival[Entry] = Arrival("n1", 7, 100)
+    arrival.page = 4 * FIRST_PAGE
+    for ctx.now in (0, 100):
+        assert arrival.overdue(ctx)
+        arrival.ask(ctx, 0, ())
+    ctx.now = 101
+    assert arrival.add(0, log.page(0, 1), log.last)
+    arrival.ask(ctx, 0, ())
+    assert ctx.sent[-1].page == 2 * FIRST_PAGE
+    ctx.now = 300
+    assert not arrival.overdue(ctx)
+
+
 @pytest.mark.parametrize(
     "wrong", [{"snapshot_entries": 0}, {"snapshot_trailing": -1}, {"page_bytes": 0}, {"page_bytes": 2**24}]
 )

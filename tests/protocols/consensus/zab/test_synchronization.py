@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+import bench
 from bench.hunt.torture import torture
 from bench.run import run_trial
 from protocols.consensus.clients import Done, Submit
@@ -149,3 +150,12 @@ def test_pages_of_an_earlier_epoch_of_the_same_leader_are_dropped() -> None:
     rig.receive("n1", NewEpoch(6, 0))
     rig.receive("n1", NewLeader(6, 0, (new, Transaction(2, 2, new.command)), 0, 2))
     assert (rig.node.current, [each.epoch for each in rig.node.history.entries]) == (6, [2, 2])
+
+
+@pytest.mark.parametrize("seed", [2, 3])
+def test_a_follower_that_lags_behind_a_narrow_link_completes_the_next_quorum(seed: int) -> None:
+    """The load takes 60% of the link, which leaves no room for pages that are sent twice."""
+    load = {"rate": 150, "duration": 7, "value_bytes": 2000, "write_share": 1, "seed": seed}
+    faults = ["crash follower at 0.5s for 1s", "crash leader at 3s"]
+    result = bench.run_trial("zab", latency="10ms", bandwidth="500kB", fault=faults, **load).result
+    assert (result.verdict, result.failures) == ("valid", {})
