@@ -8,7 +8,9 @@ from typing import Generic
 
 import msgspec
 
+from protocols.caller import Caller
 from protocols.node import Node
+from protocols.retrier import RetryingClient
 
 from ..errors import UsageError
 from ..results.grid import listed, show
@@ -95,5 +97,7 @@ def _client(trial: Trial) -> str:
     """The module of the most basic class of its client, in which the rule for retries is written."""
     if (family := family_of(trial)) is None:
         return trial.protocol
+    if issubclass(family.client, RetryingClient):  # it hosts a caller
+        return Caller.__module__
     shared = {each.__module__ for each in (*Node.__mro__, Generic)}
     return [trial.protocol, *(each.__module__ for each in family.client.__mro__ if each.__module__ not in shared)][-1]

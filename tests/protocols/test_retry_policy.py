@@ -8,6 +8,7 @@ from random import Random
 import pytest
 
 import bench
+from bench.report.differences import differences
 from protocols.caller import Call, Caller
 from protocols.node import MILLISECOND as MS
 from protocols.node import Context, Message, Ok, on, on_request
@@ -157,3 +158,8 @@ def test_a_lock_client_finds_a_new_primary_once_and_not_for_each_lock() -> None:
     history = run.history()
     slow = history[history.intended_s.between(2, 10) & (history.completed_s - history.intended_s > 0.1)]
     assert "failover" in run.result.happened and slow.client.is_unique
+
+
+def test_a_report_knows_which_clients_retry_alike() -> None:
+    trials = [bench.make_trial(name) for name in ("raft", "ring", "leaderless")]
+    assert differences(trials)[-1].endswith("raft; ring and leaderless.")
