@@ -40,6 +40,7 @@ def glance(view: View) -> Glance:
 _HASTY = {"lease_s": 0.15, "heartbeat_s": 0.05, "election_timeout_s": (0.1, 0.2)}
 """Most faults of the torture are too short to outlast the default lease."""
 
+
 def tolerated_crashes(server: ServerConfig, client: ClientConfig, nodes: int) -> int:
     """The master needs a majority, one member must keep the data, and enough servers must be left for a commit."""
     length = min(server.length, nodes)

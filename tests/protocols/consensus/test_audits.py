@@ -97,7 +97,7 @@ MISTAKES: list[tuple[str, str, str, str, dict[str, Any]]] = [
      {"mode": "basic", "faults": ("pause n3 at 50ms for 100ms",)}),
     ("answers_are_true", "paxos.acceptor:Acceptor.prepare", "self._promise(ctx, message.ballot)", "pass", {}),
     ("sessions_are_bounded", "paxos.learner:Learner.start", "self.config.max_sessions", "", {"max_sessions": 1}),
-    ("acknowledgements_match", "vr.normal:NormalOperation.prepare", "self.log.last", "self.log.last + 1", {}),
+    ("acknowledgements_match", "vr.normal:NormalOperation.prepare", "log.last))", "log.last + 1))", {}),
     ("views_are_justified", "vr.viewchange:ViewChanges._begin", "< self.quorum", "< 1", VR | FAILOVER | {"nodes": 5}),
     ("joins_with_whole_log", "vr.core:Core._enter", "ctx, after, entries", "ctx, 0, ()", VR | FAILOVER),
     ("recovers_from_majority", "vr.recovery:Recoveries.recovery_response", "< self.quorum", "< 1",

@@ -23,7 +23,7 @@ TRIALS = {
     "old-gap-taken-for-rollback": WATERMARK,
     "inbox-marked-before-the-work": f"{OUTBOX} --fault 'crash n3 at 1.01s for 100ms'",
     "write-after-abort": "kafka --torture --extremes none --seed 1",
-    "late-end-txn": "kafka --torture --extremes none --seed 15 --param retry_s=0.02 --param work_s=0.15 "
+    "late-end-txn": "kafka --torture --extremes none --seed 58 --param retry_s=0.02 --param work_s=0.15 "
     "--param transaction_timeout_s=2",
     "offset-committed-before-the-effect": "kafka --seed 1 --workload log-windows --keys 2 --rate 200 --latency 1ms "
     "--duration 3 --fault 'crash clients at 1s for 100ms'",

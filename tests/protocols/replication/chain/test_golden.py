@@ -30,7 +30,7 @@ from bench.trial.record import RunRecord
 from bench.workload.spec import Workload
 from protocols.node import Outcome
 from protocols.replication.chain import Client, family
-from protocols.replication.chain.messages import Answer, Change, Query
+from protocols.replication.chain.messages import Answer
 from protocols.requests import Read, Write
 
 from .trials import FREE, MS, played, read, row, took_ms, write
@@ -136,8 +136,8 @@ class Pinned(Client):
         super().start(ctx, durable)
         self.place = int(ctx.id[1:])
 
-    def _servers(self, message: Query | Change) -> tuple[str, ...]:
-        servers = super()._servers(message)
+    def _servers(self, ctx: Any, *, reads: bool) -> tuple[str, ...]:
+        servers = sorted(super()._servers(ctx, reads=reads))
         return (servers[self.place % len(servers)],)
 
 
