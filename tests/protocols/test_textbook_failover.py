@@ -72,8 +72,9 @@ def late(frame: pd.DataFrame, begin_s: float, end_s: float) -> list[float]:
 @pytest.mark.parametrize("fault", FAULTS)
 @pytest.mark.parametrize("protocol", SMALLEST)
 def test_every_request_is_served_promptly_after_the_failover(protocol: str, fault: str) -> None:
-    """A client of ``replicated`` fails over once per Raft group, so there are few keys, which it all uses early."""
-    options = {"nodes": SMALLEST[protocol], "duration": END_S, "keys": 3}
+    """A client of ``replicated`` fails over once per Raft group, whenever it next uses that, so it gets one."""
+    params = {"groups": 1} if protocol == "replicated" else {}
+    options = {"nodes": SMALLEST[protocol], "duration": END_S, "param": params}
     for seed in range(1, 1 + amount(4)):
         for target in ("leader", "follower") if load(protocol).leader else ("n1", "n3"):
             frame = requests(protocol, [during_the_fault(fault, target)], seed=seed, **options)
