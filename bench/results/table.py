@@ -83,12 +83,12 @@ class Table:
         Headings wrap first, then texts. Numbers that still do not fit continue in a second table.
         """
         widths = self._widths(width)
-        blocks = [list(range(self.labels))]
-        for at, column in enumerate(self.columns[self.labels :], self.labels):
-            too_wide = sum(widths[i] + len(GAP) for i in (*blocks[-1], at)) > width
-            if column.numeric and len(blocks[-1]) > self.labels and too_wide:
-                blocks.append(list(range(self.labels)))
-            blocks[-1].append(at)
+        blocks = self._blocks(widths, width)
+        if len(blocks) > 1:  # wrapping the labels has not saved the second table, and may not save a third
+            whole = [max(size, self._longest(at)) if at < self.labels else size for at, size in enumerate(widths)]
+            others = self._blocks(whole, width)
+            if len(others) == len(blocks) and all(_span(whole, block) <= width for block in others):
+                widths, blocks = whole, others
         heading = [Cell(column.name, below=column.below) for column in self.columns]
         marked = [("", heading), *((">" * (at in self.recommended), row) for at, row in enumerate(self.rows))]
         return "\n\n".join(
@@ -96,12 +96,24 @@ class Table:
             for block in blocks
         )
 
+    def _blocks(self, widths: Sequence[int], width: int) -> list[list[int]]:
+        """The columns of each table. All begin with the labels."""
+        blocks = [list(range(self.labels))]
+        for at, column in enumerate(self.columns[self.labels :], self.labels):
+            if column.numeric and len(blocks[-1]) > self.labels and _span(widths, (*blocks[-1], at)) > width:
+                blocks.append(list(range(self.labels)))
+            blocks[-1].append(at)
+        return blocks
+
+    def _longest(self, at: int) -> int:
+        texts = [self.columns[at].below, *(text for row in self.rows for text in (row[at].text, row[at].below))]
+        return max(len(one_line(text)) for text in texts)
+
     def _widths(self, width: int) -> list[int]:
         widths, unwrapped, least = [], [], []
         has_numbers = any(column.numeric for column in self.columns[self.labels :])
         for at, column in enumerate(self.columns):
-            texts = [column.below, *(text for row in self.rows for text in (row[at].text, row[at].below))]
-            longest = max(len(one_line(text)) for text in texts)
+            longest = self._longest(at)
             widths.append(max(min(len(column.name), WIDEST), longest))
             unwrapped.append(max(12, longest))
             holds_numbers = at >= self.labels and column.numeric
@@ -111,6 +123,10 @@ class Table:
             while sum(widths) > room and (spare := [at for at, size in enumerate(widths) if size > limits[at]]):
                 widths[max(spare, key=widths.__getitem__)] -= 1
         return widths
+
+
+def _span(widths: Sequence[int], columns: Sequence[int]) -> int:
+    return sum(widths[at] + len(GAP) for at in columns)
 
 
 def _row(cells: Sequence[Cell], widths: Sequence[int], mark: str) -> str:
