@@ -135,8 +135,8 @@ class Client(Caller[Pending]):
     def _coordinators(self, ctx: Context, message: Get | Put) -> tuple[str, ...]:
         """The servers in the order of ``routing``. A local level counts the replicas in its coordinator's zone."""
         routing, at_random = self.config.routing, self.retry_policy.at_random
-        local = message.level.startswith("LOCAL_")
-        if routing == "random":
+        local = message.level.startswith("LOCAL_") and routing != "any"
+        if routing in ("random", "any"):
             return at_random(ctx.rng, self.local if local else self.servers)
         order = in_turn(self.servers, self.near) if routing == "near" else self.ring.preference(message.key)
         if routing == "outside":

@@ -190,8 +190,9 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
             LOCAL_ONE, LOCAL_QUORUM or EACH_QUORUM. Writes also accept ANY, for which a hint is enough.
         sessions: whether a client carries session tokens, so that it reads its own writes and never an older version
             than it has read.
-        routing: which server a client asks first: random (any server; at a LOCAL level, any in the zone of its home
-            server), token (a replica of the key), outside (a server that is not a replica), or near (its home server).
+        routing: which server a client asks first: random (at a LOCAL level, within the zone of its home server), any (a
+            random server of any zone, at every level), token (a replica of the key), outside (a server that is not a
+            replica), or near (its home server).
         grain_s: resolution of a client's wall-clock timestamps, in seconds (with lww).
         deletes: share of a client's writes that are turned into deletes, in any workload.
         cart: whether a key holds a set, as in Dynamo's shopping cart (section 4.4). A write adds its value to the set
@@ -215,7 +216,7 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     read_level: str = "QUORUM"
     write_level: str = "QUORUM"
     sessions: bool = False
-    routing: Literal["random", "token", "outside", "near"] = "random"
+    routing: Literal["random", "token", "outside", "near", "any"] = "random"
     grain_s: float = 1e-6
     deletes: float = 0.0
     cart: bool = False

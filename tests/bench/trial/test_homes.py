@@ -48,3 +48,9 @@ def test_homes_that_are_given_stay_and_must_exist(network: str) -> None:
     assert prepare(trial)[2].home_servers == ("n3",)
     with pytest.raises(UsageError, match="home_servers 'n7'"):
         bench.run_trial("crdt", param={"home_servers": "n7"})
+
+
+def test_routing_to_any_zone_crosses_regions_two_times_in_three(network: str) -> None:
+    params = LOCAL | {"routing": "any"}
+    run = bench.run_trial("leaderless", nodes=6, network=network, param=params, rate=200, duration=1)
+    assert (run.history().latency_s > 0.02).mean() == pytest.approx(2 / 3, abs=0.1)

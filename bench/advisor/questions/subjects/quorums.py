@@ -119,6 +119,7 @@ def trial(
             "zones": tuple(f"dc{at + 1}" for at in range(datacenters)),
             "write_level": write,
             "read_level": read,
+            "routing": "any",
             "read_from": "quorum",
             "read_repair": "blocking",
             "hints": False,
