@@ -163,3 +163,9 @@ def test_a_lock_client_finds_a_new_primary_once_and_not_for_each_lock() -> None:
 def test_a_report_knows_which_clients_retry_alike() -> None:
     trials = [bench.make_trial(name) for name in ("raft", "ring", "leaderless")]
     assert differences(trials)[-1].endswith("raft; ring and leaderless.")
+
+
+def test_a_client_stays_with_a_leased_writer_although_the_store_answers() -> None:
+    """An update takes three hops. Asking the standby first would add two, and a pause."""
+    run = bench.run_trial("lockless", param={"way": "leased-writer"}, keys=1, rate=50, duration=3, latency="1ms")
+    assert run.row()["p50_s"] < 0.005

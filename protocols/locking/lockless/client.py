@@ -26,7 +26,7 @@ class Session(msgspec.Struct):
         queue: operations with their deadlines; the first is under way.
         name, sequence: the idempotency key of that one.
         pending: the request that awaits its reply.
-        writer: the server that answered last, which is presumed to be the leased writer.
+        writer: where the last served request went, which is presumed to be the leased writer.
     """
 
     queue: deque[tuple[int, int]]
@@ -111,7 +111,7 @@ class Client(Caller[Call]):
     @on(Loaded, Stored, Conflict, Closed)
     def answered(self, ctx: Context, source: str, message: Loaded | Stored | Conflict | Closed) -> None:
         """Work after a read, end after a write, back off after a conflict."""
-        call = self._served(ctx, message.number, source)
+        call = self._served(ctx, message.number)  # the store answers, also in place of a leased writer
         if call is not None and isinstance(message, Loaded) and message.number in self.inspections:
             self.inspections.remove(message.number)
             ctx.reply(call.operation, Ok((None, total(message.counts), total(message.counts))))
@@ -119,7 +119,7 @@ class Client(Caller[Call]):
         key, session = message.key, self.sessions.get(message.key)
         if session is None or session.pending is None or session.pending.number != message.number:
             return
-        session.pending, session.writer = None, source
+        session.pending, session.writer = None, call.server if call else ""
         if isinstance(message, Loaded):
             session.read = message.counts
             ctx.set_timer("worked", round(self.config.work_s * SECOND), key)
