@@ -415,6 +415,7 @@ class Options:
         reports: filled in: a report follows the trials.
         explain: a command also says where the time of requests went, as ``--explain``.
         full_table: a command prints every column of its table, as ``--full-table``.
+        no_decide: do not race, even if the sweep asks for it.
     """
 
     seeds: int | None = None
@@ -451,6 +452,7 @@ class Options:
     reports: bool = False
     explain: bool = False
     full_table: bool = False
+    no_decide: bool = False
 
 
 def __getattr__(name: str) -> Any:

@@ -108,6 +108,8 @@ class Sweep:
         command, fixed: for a sweep without a script, its command line, and the part of it that all trials share.
         conditions: axes through which ``trial`` itself varies the faults. Their values are never recommended.
         variants: for a sweep without a script, the values of the axis ``protocol`` that are labels of ``--variant``.
+        want, show, decide: the defaults of the options of these names. The user's ``--want`` replaces ``want``, the
+            metrics of ``--show`` follow those of ``show``, and ``--no-decide`` turns ``decide`` off.
     """
 
     name: str
@@ -143,6 +145,9 @@ class Sweep:
     fixed: str = ""
     conditions: Sequence[str] = ()
     variants: Sequence[str] = ()
+    want: str = ""
+    show: Sequence[str] = ()
+    decide: bool = False
 
     @property
     def runs(self) -> str:
@@ -259,7 +264,7 @@ class Sweep:
         options = self.resolve(options)
         if self.measure is None and self.compute is None:  # a script's own metrics are not known yet
             self._shown_columns(options)
-            goal_of(options.want)
+            goal_of(options.want or self.want)
         cells, skipped = self.under(options)._expand_grid(options.overrides)
         cells, options = as_asked(cells[: options.cells], options)
         if not options.seeds:
@@ -310,6 +315,7 @@ class Sweep:
         """
         if options.resolved:
             return options
+        options = replace(options, decide=options.decide or (self.decide and not options.no_decide))
         seeds = self.seeds if options.seeds is None else options.seeds
         live = self.live if options.live is None else options.live
         own_budget = race.BUDGET_S if options.decide else self.budget_s
@@ -379,7 +385,7 @@ class Sweep:
             saturation=self.saturation,
             stated=(*self.stated, *stated_by(cells), *faults.stated(), *options.notes),
             shown=self._shown_columns(options),
-            want=options.want,
+            want=options.want or self.want,
             command=self.command,
             fixed=fixed,
             skipped=skipped,
@@ -406,10 +412,11 @@ class Sweep:
 
     def _shown_columns(self, options: Options) -> tuple[str, ...]:
         """Return the columns that ``--show`` names. A name may be given with or without its unit."""
-        names = [name.strip() for each in options.show for name in each.split(",")]
+        own = [self.show] if isinstance(self.show, str) else self.show
+        names = [name.strip() for each in (*own, *options.show) for name in each.split(",")]
         if self.measure is None and self.compute is None:
-            return tuple(map(column_of, names))
-        return tuple(names)  # these may be the script's own metrics, which are not known yet
+            return tuple(dict.fromkeys(map(column_of, names)))
+        return tuple(dict.fromkeys(names))  # these may be the script's own metrics, which are not known yet
 
     def _precision(self, options: Options) -> Precision | None:
         """Return the precision to reach in this run. An explicit number of seeds turns the sweep's own off."""

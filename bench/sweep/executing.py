@@ -123,7 +123,7 @@ def _execute(sweep: Sweep, options: Options, script: str, path: Path | None) -> 
     if target is not None:
         record = publishing.publish(sweep, options, result, target)
         print(f"published: {os.path.relpath(target.folder)}, as {record.command}")
-    missed = bool(options.want) and not summarize(result).goal_met
+    missed = bool(result.description.want) and not summarize(result).goal_met
     codes = [result.exit_code(options.fail_on_harm)] + [EXIT_THRESHOLD] * (bool(broken) or missed)
     if before is not None:
         codes.append(against(before, of_sweep(result), tolerances(sweep.thresholds), force=options.force))
