@@ -127,6 +127,7 @@ class Description(msgspec.Struct, frozen=True, kw_only=True):
         resume: the command line that adds trials to it, without ``--out``; empty if there is none.
         ended_early: see :attr:`cluster_failed`.
         variants: the values of the axis ``protocol`` that are labels of ``--variant``.
+        choose, titles, shares: as the script declares them; see :class:`bench.sweep.Sweep`.
     """
 
     name: str
@@ -160,6 +161,9 @@ class Description(msgspec.Struct, frozen=True, kw_only=True):
     decide: bool = False
     resume: str = ""
     variants: tuple[str, ...] = ()
+    choose: tuple[str, ...] = ()
+    titles: dict[str, str] = {}
+    shares: tuple[str, ...] = ()
 
     def variant_at(self, point: Point) -> str:
         """The label of a cell's variant; empty if it has none."""

@@ -110,6 +110,10 @@ class Sweep:
         variants: for a sweep without a script, the values of the axis ``protocol`` that are labels of ``--variant``.
         want, show, decide: the defaults of the options of these names. The user's ``--want`` replaces ``want``, the
             metrics of ``--show`` follow those of ``show``, and ``--no-decide`` turns ``decide`` off.
+        choose: the axes of which the answer chooses one setting for all values of the other axes. A setting is judged
+            by its worst cell in each metric. Only the axes in ``conditions`` get an answer for each of their values.
+        titles: maps a metric of the script to what tables and sentences call it.
+        shares: the script's metrics that are a share of bad cases. Like a harm, each is taken over all trials.
     """
 
     name: str
@@ -148,6 +152,9 @@ class Sweep:
     want: str = ""
     show: Sequence[str] = ()
     decide: bool = False
+    choose: Sequence[str] = ()
+    titles: Mapping[str, str] = field(default_factory=dict)
+    shares: Sequence[str] = ()
 
     @property
     def runs(self) -> str:
@@ -393,6 +400,9 @@ class Sweep:
             resume=resuming.command_of(self.command, options),
             conditions=(*self.conditions, *faults.grid),
             variants=tuple(self.variants),
+            choose=tuple(self.choose),
+            titles=dict(self.titles),
+            shares=tuple(self.shares),
         )
         if options.out is not None:
             mirror.check_writable(options.out)  # fail before waiting for a cluster
