@@ -134,7 +134,7 @@ def _under(decisions: Sequence[Decision], summary: Summary) -> str:
         return f" {where_of(first)}" * bool(first.conditions)
     every = [part[0] for part in split_by(list(first.conditions), summary.groups)]
     if len(decisions) == len(every):
-        titles = ("the fault" if name in every[0].conditions else axis_title(name) for name in first.conditions)
+        titles = ("the fault" if name in every[0].fault_axes else axis_title(name) for name in first.conditions)
         return f" for every value of {listed([*dict.fromkeys(titles)])}"
     points = [replace(group, point={axis: group.point[axis] for axis in first.conditions}) for group in every]
     own = [group for group in points if any(each.conditions == group.point for each in decisions)]
@@ -284,7 +284,7 @@ def _doubt(decision: Decision, winner: Group, summary: Summary, stated: Stated) 
     """Why the trials leave it open. Of several reasons, that of the leader's closest rival is given."""
     if bounds := unresolved.bounds_of(decision):
         return f"it depends on which of them meet {listed(bounds)}"
-    if min(len(group.trials) for group in decision.remaining) < FEWEST:
+    if min(len(cell.trials) for group in decision.remaining for cell in group.parts) < FEWEST:
         return f"it takes at least {FEWEST} trials per cell to show a difference"
     rival = _in_doubt(decision)
     cause = decision.doubts[rival]

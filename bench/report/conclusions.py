@@ -14,6 +14,7 @@ from ..results.grid import axis_title, describe, same
 from ..results.mirror import shown
 from ..results.result import Conclusion, SweepResult, observed, observed_value
 from ..results.store import Row, extra, metrics
+from ..stats.contest import UNDECIDED
 from ..stats.groups import Ranking, rank
 from ..stats.looks import Look, look
 from ..stats.order import Order, order_effect
@@ -55,6 +56,8 @@ def concluded(
             problem = f"the script's conclude function failed: {name}: {error}; the trials are kept in {folder}"
     if found is None:
         found = _answered(Conclusion(answer=""), result)
+    elif result.description.choose and result.rows:
+        found = _chosen(found, result)
     elif not found.answer:
         few = 0 < len(found.details) <= FEW_DETAILS
         found = replace(found, answer=" ".join(found.details), details=()) if few else _answered(found, result)
@@ -64,9 +67,26 @@ def concluded(
     return replace(found, details=(*found.details, *beware)), problem
 
 
+def _chosen(found: Conclusion, result: SweepResult) -> Conclusion:
+    """The judge's choice, and then what the script adds to it. A part without the settings has only the latter."""
+    if found.answer and not summarize(result).answering.of_settings:
+        return found
+    judged = _answered(found, result)
+    return replace(judged, answer=f"{judged.answer}\n{found.answer}".strip())
+
+
 def _raced(result: SweepResult) -> bool:
     described = result.description
     return described.decide and described.saturation is None and summarize(result).form is not None
+
+
+def recommended(conclusion: Conclusion) -> tuple[str, ...]:
+    """The settings that are decided on or equal, or else the rows that a script has marked by itself."""
+    if conclusion.ruling is None:
+        rows = conclusion.table.rows if conclusion.table else ()
+        return tuple(sorted(row.setting for row in rows if row.recommended))
+    settled = (each for each in conclusion.ruling.decisions if each.form != UNDECIDED)
+    return tuple(sorted(describe(point) for each in settled for point in each.remaining))
 
 
 def answer(result: SweepResult) -> str:
@@ -144,7 +164,8 @@ def remarks(result: SweepResult) -> list[str]:
 def alike_by(result: SweepResult) -> str:
     """The title of the sweep's metric if the trials show no difference in it between any cells; otherwise empty."""
     described = result.description
-    if described.command or described.saturation is not None:  # their answers make their own comparisons
+    # The answers of these sweeps make their own comparisons.
+    if described.command or described.choose or described.saturation is not None:
         return ""
     known = [values for values in samples(result, described.metric).values() if values.notna().any()]
     return "" if len(known) < 2 or any_differ(known) else axis_title(described.metric)

@@ -237,10 +237,11 @@ def opening(result: SweepResult, answer: str, table: Comparison | None, ruling: 
         if ruling is not None:
             mark = TRADE_MARK if summary.trades else MARKS[ruling.form or DECIDED]
             table = table and _unmarked(table)  # the script chose without knowing the goal
-        winners = _leaders(ruling, groups) if ruling else []
+        summary = summary.answering
+        winners = _leaders(ruling, summary.groups) if ruling else []
         measures = summary.measures
         deciding = disturbance.deciding(summary) if ruling else ()
-        scores = partial(scores_of, groups, summary.columns, winners) if groups else None
+        scores = partial(scores_of, summary.groups, summary.columns, winners) if groups else None
         brief = partial(brief_table, summary, winners) if groups else None
     else:
         measures = measures_of(groups, described.shown)

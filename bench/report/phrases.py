@@ -82,7 +82,7 @@ def some_of(names: Sequence[str]) -> str:
 
 def noun_of(metric: Measure) -> str:
     """A metric as a sentence names it."""
-    return NOUNS.get(metric.built_in, f"share of {metric.title}" if metric.harm else metric.title)
+    return NOUNS.get(metric.built_in, f"share of {metric.title}" if metric.harm or metric.pooled else metric.title)
 
 
 def better_word(metric: Measure) -> str:
@@ -164,8 +164,8 @@ def fault_of(group: Group) -> str:
 def at_point(group: Group, axes: Iterable[str]) -> str:
     """``at rate 100``. The axes that vary the faults mean little by themselves, so the faults are spelt out."""
     names = list(axes)
-    others = point_text({name: group.point[name] for name in names if name not in group.conditions})
-    parts = [f"at {others}"] * bool(others) + [f"with {fault_of(group)}"] * bool({*names} & {*group.conditions})
+    others = point_text({name: group.point[name] for name in names if name not in group.fault_axes})
+    parts = [f"at {others}"] * bool(others) + [f"with {fault_of(group)}"] * bool({*names} & {*group.fault_axes})
     return " ".join(parts)
 
 
@@ -202,12 +202,15 @@ def what_it_did(group: Group, names: Sequence[str], summary: Summary) -> str:
             had = [each for each in harms.WORDS if any(each in harms.done(trial.harm) for trial in group.trials)]
             shares = [f"{axis_title(each)} ({value_of(group, measure(each))})" for each in had]
             return f"missed {name}" + f" with {listed(shares)}" * bool(shares)
-        if name in goal.open_in(group.trials):
+        if name in goal.open_in(group):
             return f"may miss {name} ({value_of(group, bounds[name])})"
         if name in bounds:
             found = group.estimate(bounds[name])
             unfit = found is not None and math.isinf(found.worst) and math.isfinite(found.value)
             why = " under overload" if any(map(overloaded, group.counted)) else ", which omits a longer outage"
+            if found is not None and bounds[name].always and not found.value:  # the median does not show rare events
+                hits = sum(bool(each.value) for each in found.readings)
+                return f"missed {name} (in {hits} of {len(found.readings)} trials)"
             return f"missed {name} ({value_of(group, bounds[name])}{why * unfit})"
         return outcome_text(name, group)
 

@@ -22,7 +22,8 @@ NO_TREND = "No two cells that can be compared differ in only one axis. See the t
 
 def recommendation(summary: Summary) -> str:
     """The answer of a sweep, in one line per paragraph."""
-    said = [*_answer(summary), *unresolved.sentences(summary), *reservations(summary.leading, summary.command)]
+    cells, summary = summary.leading, summary.answering
+    said = [*_answer(summary), *unresolved.sentences(summary), *reservations(cells, summary.command)]
     last = "" if summary.choice_first else undecided_line(summary)
     return "\n".join(filter(None, [" ".join(said).replace(" \n", "\n"), last]))
 
@@ -81,8 +82,8 @@ def _alone(group: Group, summary: Summary) -> str:
     said = [f"The result{f' for {group.name}' * bool(group.name)} is: {listed(parts) or 'nothing served'}."]
     said += [f"It {listed(did)}."] * bool(did)
     said += why_unserved(group) if outcomes_of(group.trials).get(UNSERVED) else []
-    if missed := summary.goal.broken_by(group.trials):
+    if missed := summary.goal.broken_by(group):
         said.append(f"Your goal is not met: it {what_it_did(group, missed, summary)}.")
-    elif summary.goal.bounds and summary.goal_met and not summary.goal.open_in(group.trials):
+    elif summary.goal.bounds and summary.goal_met and not summary.goal.open_in(group):
         said.append(f"Your goal ({listed([each.text for each in summary.goal.bounds])}) is met.")
     return " ".join(said)

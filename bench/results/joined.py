@@ -304,4 +304,6 @@ def _description(results: Sequence[SweepResult], names: Sequence[str], cells: Se
         command="; ".join(dict.fromkeys(one.command for one in each if one.command)),
         searches=_searches(each, cells),
         want=common((one.want for one in each), ""),
+        titles={name: title for one in each for name, title in one.titles.items()},
+        shares=tuple(dict.fromkeys(name for one in each for name in one.shares)),
     )

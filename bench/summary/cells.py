@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
 from ..results.grid import PART, UNUSED, describe, show
 from ..results.joined import ORIGINS
+from ..results.own import is_own
 from ..results.result import SweepResult
 from ..results.variables import condition_names
 from ..trial import Result, Trial
@@ -28,14 +30,28 @@ class Group:
 
     ``conditions`` names the axes that the sweep itself knows to be conditions, and ``variant`` is the label of its
     ``--variant``, if it has one.
+
+    A group with ``cells`` is one setting of a sweep with ``choose``. It has the trials of all these cells, and its
+    value of a metric is that of the worst of them.
     """
 
     point: Mapping[str, Any]
     runtime: str
     trials: tuple[Result, ...]
-    _estimates: dict[tuple[str, bool], Estimate | None] = field(default_factory=dict, repr=False)
+    _estimates: dict[Measure, Estimate | None] = field(default_factory=dict, repr=False)
     conditions: tuple[str, ...] = ()
     variant: str = ""
+    cells: tuple[Group, ...] = ()
+
+    @property
+    def parts(self) -> tuple[Group, ...]:
+        """The cells of a setting, or else the cell itself."""
+        return self.cells or (self,)
+
+    @property
+    def fault_axes(self) -> tuple[str, ...]:
+        """The ``conditions`` that its trials can spell out as faults. A computed cell has no faults to show."""
+        return self.conditions if self.trials[0].protocol else ()
 
     @property
     def protocol(self) -> str:
@@ -59,9 +75,28 @@ class Group:
 
     def estimate(self, measure: Measure) -> Estimate | None:
         """A metric over its trials; None if none of them measured it."""
-        if (key := (measure.name, measure.own)) not in self._estimates:
-            self._estimates[key] = measure.shown(self.trials)
-        return self._estimates[key]
+        if measure not in self._estimates:
+            self._estimates[measure] = measure.shown(self.worst(measure).trials)
+        return self._estimates[measure]
+
+    def worst(self, measure: Measure) -> Group:
+        """The cell by which it is judged in a metric. A cell that should have a value and has none is the worst."""
+        if not self.cells:
+            return self
+
+        def applies(cell: Group) -> bool:
+            # A script leaves a metric out where it does not apply, and gives None where it could not be measured.
+            if measure.own and cell.counted:
+                return any(is_own(measure.name, each) for each in cell.trials)
+            return not measure.harm or cell.estimate(measure) is not None
+
+        def cost(cell: Group) -> tuple[float, float]:
+            found = cell.estimate(measure)
+            # A bound on events has to hold in every trial, so a rare one must not hide behind another cell's median.
+            most = max(each.worst for each in found.readings) if found and measure.always else 0.0
+            return math.inf if found is None else most, measure.cost(found)
+
+        return max(filter(applies, self.cells), key=cost, default=self.cells[0])
 
 
 def values_text(point: Mapping[str, Any]) -> str:
@@ -95,11 +130,40 @@ def groups_of(result: SweepResult) -> list[Group]:
     ]
 
 
+def settings_of(cells: Sequence[Group], choose: Sequence[str], points: Sequence[Mapping[str, Any]]) -> list[Group]:
+    """A group for each setting, runtime and value of the declared conditions.
+
+    Args:
+        cells: from :func:`groups_of`.
+        choose: the axes that make a setting. The cells of a part that has none of them are left out.
+        points: of the whole grid, with the axes that do not vary.
+    """
+    if all(point.get(axis, UNUSED) == UNUSED for point in points for axis in choose):
+        return []
+    settings: dict[tuple[str, str], list[Group]] = {}
+    axes = [axis for cell in cells[:1] for axis in cell.point if axis in (*choose, *cell.conditions)]
+    for cell in cells:
+        if any(cell.point.get(axis) != UNUSED for axis in choose):
+            settings.setdefault((repr([cell.point[axis] for axis in axes]), cell.runtime), []).append(cell)
+    return [
+        Group(
+            {axis: own[0].point[axis] for axis in axes},
+            runtime,
+            tuple(trial for cell in own for trial in cell.trials),
+            conditions=own[0].conditions,
+            variant=own[0].variant,
+            cells=tuple(own),
+        )
+        for (_, runtime), own in settings.items()
+    ]
+
+
 def leading(groups: Sequence[Group]) -> list[Group]:
     """The groups that an answer rests on: the live ones with numbers, unless more cells were simulated."""
     known = [group for group in groups if group.counted]
     live, simulated = ([group for group in known if group.runtime == runtime] for runtime in ("ray", "sim"))
-    return live if len(live) >= len(simulated) else simulated
+    live_cells, simulated_cells = (sum(len(group.parts) for group in each) for each in (live, simulated))
+    return live if live_cells >= simulated_cells else simulated
 
 
 def conditions_of(groups: Sequence[Group]) -> tuple[str, ...]:
@@ -109,6 +173,8 @@ def conditions_of(groups: Sequence[Group]) -> tuple[str, ...]:
     """
     if not groups:
         return ()
+    if groups[0].cells:  # the script has said which axes are settings
+        return tuple(axis for axis in groups[0].point if axis in groups[0].conditions)
     return tuple(axis for axis in groups[0].point if axis in groups[0].conditions or _is_condition(axis, groups))
 
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
@@ -18,7 +17,7 @@ from .cut_off import only_cut_off
 from .differences import Side, clear_differences, concession
 from .goals import Goal
 from .metrics import LONGEST_OUTAGE, OUTAGE, UNSERVED, Measure, counts, measure
-from .outcomes import UNRECOVERED, VIOLATION, VOID, avoidable, frequencies, has, is_final, set_aside
+from .outcomes import UNRECOVERED, VIOLATION, VOID, avoidable, has, is_final, set_aside, worst_frequencies
 from .promises import risk_of, stronger_than
 from .unresolved import OpenBound, often_beyond
 
@@ -188,9 +187,9 @@ def _side(group: Group, metric: Measure) -> Side:
 
 def sample_of(group: Group, metric: Measure) -> Sample:
     """One metric of a cell, by seed."""
-    trials = [each for each in group.trials if metric.harm or counts(each)]
+    trials = [each for each in group.worst(metric).trials if metric.harm or counts(each)]
     sample = Sample.of({each.seed: metric.read(each) for each in trials}, metric.maximise)
-    found = group.estimate(metric) if metric.harm else None
+    found = group.estimate(metric) if metric.harm or metric.pooled else None
     return sample if found is None else replace(sample, pooled=found.value)
 
 
@@ -212,11 +211,11 @@ def decide(
         decisions: how many are made in the same sweep. They share the chance of a false claim.
         shown: the table's metrics. They say which of several equal cells is marked.
     """
-    seen = {group: frequencies(group.trials) for group in groups}
+    seen = {group: worst_frequencies(cell.trials for cell in group.parts) for group in groups}
     outcomes = {group: {name: has(name, found) for name, found in seen[group].items()} for group in groups}
-    aside = {group: missed for group in groups if (missed := goal.missed_by(group.trials))}
-    aside |= {group: [VOID] for group in groups if not group.counted}
-    bounded = [goal.columns[bound.key] for bound in goal.bounds]
+    aside = {group: missed for group in groups if (missed := goal.missed_by(group))}
+    aside |= {group: [VOID] for group in groups if not all(cell.counted for cell in group.parts)}
+    bounded = [*(goal.columns[bound.key] for bound in goal.bounds), *goal.allowed]
     within = {group: outcomes[group] for group in groups if group not in aside}
     aside |= set_aside(within, bounded)
     left = [group for group in groups if group not in aside]
@@ -227,7 +226,7 @@ def decide(
     if cut_off := longest in ranking and only_cut_off(group.trials for group in left):
         ranking = list(dict.fromkeys(measure(OUTAGE) if each == longest else each for each in ranking))
     counting, standard = avoidable(within, bounded), ANSWER.among(decisions)
-    unresolved = {group: bounds for group in groups if (bounds := goal.open_in(group.trials))}
+    unresolved = {group: bounds for group in groups if (bounds := goal.open_in(group))}
     for group in [group for group in unresolved if group not in within]:  # a bad outcome may yet rule it out
         # An outage that outlasted the load, and the requests that it left, are what such a bound cannot yet judge.
         of_outage = any(each.metric.built_in in (OUTAGE, LONGEST_OUTAGE) for each in unresolved[group].values())
@@ -270,11 +269,12 @@ def decide(
         for at in (*merits, *range(len(ranking)))
         if (better := [group for group in aside if entries[group].samples[at].leads(entries[winner].samples[at])])
     )
+    counted_harms = [name for name in harms.WORDS if name not in goal.allowed]
     return replace(
         decision,
         merits=tuple(ranking[at] for at in merits),
         best=best,
-        unmeasured=tuple(name for name in harms.WORDS if name not in outcomes[winner] and _any_has(outcomes, name)),
+        unmeasured=tuple(name for name in counted_harms if name not in outcomes[winner] and _any_has(outcomes, name)),
         unavoidable=tuple(name for name, had in outcomes[winner].items() if had and name not in bounded),
         faster=next(ahead, None),
     )
@@ -307,13 +307,17 @@ def _entry(
     goal: Goal,
 ) -> Entry:
     """A cell as a contest sees it. Missing a bound is a bad outcome, and so is having no usable trial."""
-    missed = Counter(text for each in group.counted for text in goal.broken_by([each]))
-    outcomes = {each.text: Frequency(missed[each.text], len(group.counted)) for each in goal.bounds}
+    outcomes, events = {}, []
+    for bound in goal.bounds:
+        metric, trials = goal.judged_by(bound, group)
+        counted = [each for each in trials if counts(each)]
+        missed = sum(bound.text in goal.broken_by([each]) for each in counted)
+        outcomes[bound.text] = Frequency(missed, len(counted))
+        if not bound.limit or metric.always or ((pool := metric.pool(trials)) and often_beyond(pool, missed)):
+            events.append(bound.text)
     outcomes |= {name: found for name, found in seen.items() if name in counting}
-    outcomes[VOID] = Frequency(0 if group.counted else len(group.trials), len(group.trials))
-    events = [each.text for each in goal.bounds if not each.limit or measure(goal.columns[each.key]).always]
-    pools = {each.text: goal.measure(goal.columns[each.key], group.trials).pool(group.trials) for each in goal.bounds}
-    events += [text for text, pool in pools.items() if pool and often_beyond(pool, missed[text])]
+    void = next((cell for cell in group.parts if not cell.counted), None)
+    outcomes[VOID] = Frequency(0, len(group.trials)) if void is None else Frequency(len(void.trials), len(void.trials))
     return Entry(
         group.name,
         [sample_of(group, each) for each in ranking],

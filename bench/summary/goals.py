@@ -2,7 +2,8 @@
 
 Bounds come first, on what should be rare (so many per month, or in so many reads) or on a metric (``outage <= 2s``).
 Then come the objectives, the most important one first. It may also be said as a person would: ``no needless election
-in a month, then the shortest outage``, ``at most one stale read in 1,000``.
+in a month, then the shortest outage``, ``at most one stale read in 1,000``. ``allow stale_reads`` says that a
+harm counts against no setting.
 """
 
 from __future__ import annotations
@@ -21,10 +22,11 @@ from ..trial import Result
 from ..trial.programs import OWN_METRIC
 from ..units import parse_duration, seconds
 from .bounds import Limits
+from .cells import Group
 from .metrics import LONGEST_OUTAGE, Measure, column_of, own_measure, script_measure
 from .unresolved import OpenBound, open_bound
 
-MONTH, SHARE, NONE = "month", "share", "no "
+MONTH, SHARE, NONE, ALLOW = "month", "share", "no ", "allow "
 MORE = (">=", ">", "≥")
 PERIODS = {"hour": 1 / 720, "day": 1 / 30, "week": 7 / 30, MONTH: 1.0, "year": 365 / 30}
 """In months of 30 days."""
@@ -82,40 +84,65 @@ class Goal:
         order: the keys of the objectives, the most important one first.
         columns: key -> the column that it stands for; empty where a study's script declares the keys.
         higher: the columns of a script or a program of which, by the wording of the goal, more is better.
+        allowed: the harms that count against no setting.
+        titles, shares: what a script declares about its own metrics; see :class:`bench.sweep.Sweep`.
     """
 
     bounds: tuple[Bound, ...] = ()
     order: tuple[str, ...] = ()
     columns: Mapping[str, str] = field(default_factory=dict)
     higher: tuple[str, ...] = ()
+    allowed: tuple[str, ...] = ()
+    titles: Mapping[str, str] = field(default_factory=dict)
+    shares: tuple[str, ...] = ()
+
+    def with_own(self, titles: Mapping[str, str], shares: Sequence[str]) -> Goal:
+        """The goal with what a script declares about its metrics. Its bounds then name them as the table does."""
+
+        def titled(bound: Bound) -> Bound:
+            title = titles.get(self.columns[bound.key])
+            return bound if title is None else replace(bound, text=bound.text.replace(bound.key, f'"{title}"', 1))
+
+        return replace(self, bounds=tuple(map(titled, self.bounds)), titles=titles, shares=tuple(shares))
 
     def measure(self, column: str, trials: Sequence[Result] = ()) -> Measure:
         """The metric of a column in these trials, with the direction that this goal gives it."""
-        found = script_measure(column, trials)
-        return replace(found, maximise=True) if column in self.higher else found
+        declared = column in (*self.titles, *self.shares) and "." not in column
+        found = own_measure(column) if declared else script_measure(column, trials)
+        if column in self.shares:
+            found = replace(found, unit=SHARE, pooled=True)
+        title = self.titles.get(column, found.title)
+        return replace(found, title=title, maximise=found.maximise or column in self.higher)
 
-    def missed_by(self, trials: Sequence[Result]) -> list[str]:
+    def judged_by(self, bound: Bound, trials: Sequence[Result] | Group) -> tuple[Measure, Sequence[Result]]:
+        """The metric of a bound, and the trials that have to meet it: those of a cell, or of a setting's worst cell."""
+        if not isinstance(trials, Group):
+            return self.measure(self.columns[bound.key], trials), trials
+        metric = self.measure(self.columns[bound.key], trials.trials)
+        return metric, trials.worst(metric).trials
+
+    def missed_by(self, trials: Sequence[Result] | Group) -> list[str]:
         """The text of each bound that a cell does not meet. A metric that no trial measured meets none."""
-        return [each.text for each in self.bounds if not _met(each, self.columns[each.key], trials)]
+        return [each.text for each in self.bounds if not _met(each, *self.judged_by(each, trials))]
 
-    def open_in(self, trials: Sequence[Result]) -> dict[str, OpenBound]:
+    def open_in(self, trials: Sequence[Result] | Group) -> dict[str, OpenBound]:
         """By its text, each bound of which a cell's trials cannot tell whether it is met."""
-        metrics = {each: script_measure(self.columns[each.key], trials) for each in self.bounds}
-        return {each.text: found for each in self.bounds if (found := open_bound(metrics[each], each.limits, trials))}
+        judged = ((each, *self.judged_by(each, trials)) for each in self.bounds)
+        return {each.text: found for each, metric, own in judged if (found := open_bound(metric, each.limits, own))}
 
-    def broken_by(self, trials: Sequence[Result]) -> list[str]:
+    def broken_by(self, trials: Sequence[Result] | Group) -> list[str]:
         """Those of :meth:`missed_by` that the trials do not leave open."""
         return [text for text in self.missed_by(trials) if text not in self.open_in(trials)]
 
 
-def _met(bound: Bound, column: str, trials: Sequence[Result]) -> bool:
-    metric, limits = script_measure(column, trials), bound.limits
+def _met(bound: Bound, metric: Measure, trials: Sequence[Result]) -> bool:
+    limits = bound.limits
     if (found := metric.of(trials)) is None:
         return False
     if bound.unit in PERIODS:
         months = sum(each.duration_s for each in trials if metric.read(each)) / MONTH_S
         return not limits.broken(sum(each.worst for each in found.readings) / months)
-    if metric.harm and not metric.always:
+    if metric.pooled or (metric.harm and not metric.always):
         return not limits.broken(found.worst)
     return limits.met(metric.against_bounds(trials), always=metric.always)
 
@@ -156,8 +183,13 @@ def goal_of(text: str, own: Collection[str] = ()) -> Goal:
     if not text:
         return Goal()
     keys: dict[str, str] = {}
-    rates, terms, higher = {}, [], []
+    rates, terms, higher, allowed = {}, [], [], []
     for term in filter(None, (_written(each.strip()) for each in _BETWEEN.split(text))):
+        if term.startswith(ALLOW):
+            allowed.append(key_from(term.removeprefix(ALLOW)))
+            if allowed[-1] not in HARMS:
+                raise unknown_name("harm in --want", allowed[-1], HARMS)
+            continue
         bound = _BOUND.fullmatch(f"{term.removeprefix(NONE)} <= 0" if term.startswith(NONE) else term)
         name = re.sub(r"[\s-]+", "_", (bound["name"] if bound else _BEST.sub("", term)).lower())
         known = [each for each in (name, f"{name}_s") if each in own] + [LONGEST_OUTAGE] * (name == "outage")
@@ -176,7 +208,7 @@ def goal_of(text: str, own: Collection[str] = ()) -> Goal:
         mine = own_measure(column)
         metrics[keys[column]] = replace(mine, maximise=mine.maximise or column in higher)
     found = parse(", ".join(terms), metrics, rates)
-    return replace(goal, bounds=found.bounds, order=found.order)
+    return replace(goal, bounds=found.bounds, order=found.order, allowed=tuple(allowed))
 
 
 def parse(text: str, objectives: Mapping[str, Quantity], rates: Mapping[str, str]) -> Goal:

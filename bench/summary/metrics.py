@@ -6,6 +6,7 @@ import functools
 import math
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
+from statistics import fmean
 from typing import NamedTuple
 
 import numpy as np
@@ -154,6 +155,7 @@ class Measure:
         maximise: whether more is better.
         read: its reading in one trial; None if it was not measured.
         own: a script measures it.
+        pooled: it is a script's share of bad cases. Its estimate is the mean, because a median would hide rare ones.
     """
 
     name: str
@@ -162,6 +164,7 @@ class Measure:
     maximise: bool
     read: Callable[[Result], Reading | None]
     own: bool = False
+    pooled: bool = False
 
     @property
     def built_in(self) -> str:
@@ -185,10 +188,12 @@ class Measure:
         """
         listed = [each for each in trials if self.harm or counts(each)]
         found = Estimate.of(reading for each in listed if (reading := self.read(each)) is not None)
-        if found is None or not self.harm or len(found.readings) == 1:
+        if found is None or not (self.harm or self.pooled) or len(found.readings) == 1:
             return found
-        total, shares = harms.total(each.harm for each in listed)[self.name], [each.value for each in found.readings]
-        return Estimate(total.count / total.of, min(shares), max(shares), found.readings, False, total.count / total.of)
+        shares = [each.value for each in found.readings]
+        total = harms.total(each.harm for each in listed)[self.name] if self.harm else None
+        share = fmean(shares) if total is None else total.count / total.of
+        return Estimate(share, min(shares), max(shares), found.readings, False, share)
 
     def pool(self, trials: Iterable[Result]) -> Pool | None:
         """A percentile of the requests of all these trials, if single ones have too few."""

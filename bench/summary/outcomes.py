@@ -44,6 +44,14 @@ def frequencies(trials: Sequence[Result]) -> dict[str, Frequency]:
     return found
 
 
+def worst_frequencies(cells: Iterable[Sequence[Result]]) -> dict[str, Frequency]:
+    """The :func:`frequencies` of a setting: for each bad outcome, that of the cell which had it most often."""
+    worst: dict[str, Frequency] = {}
+    for name, found in (each for trials in cells for each in frequencies(trials).items()):
+        worst[name] = max(worst.get(name, found), found, key=lambda each: (each.share, each.trials))
+    return worst
+
+
 def outcomes_of(trials: Sequence[Result]) -> dict[str, bool]:
     """Whether a cell has each bad outcome of :func:`frequencies`."""
     return {name: has(name, found) for name, found in frequencies(trials).items()}

@@ -20,7 +20,7 @@ from ..trial import Result
 from ..trial.capacity import CAPACITY
 from ..trial.mutation import load_family
 from ..workload.loads import kind_of
-from .cells import Group, conditions_of, groups_of, leading, split_by
+from .cells import Group, conditions_of, groups_of, leading, settings_of, split_by
 from .choice import Decision, decide
 from .effects import OUTAGES, SPEED, Effects, effects_of
 from .goals import Goal, goal_of
@@ -50,6 +50,7 @@ class Summary:
         asked: the metrics of ``--show``.
         command: the command line of a sweep without a script; otherwise empty.
         raced: whether ``--decide`` was given.
+        by_setting: of a sweep with ``choose``, the summary with one group for each setting. It makes the decisions.
     """
 
     groups: tuple[Group, ...]
@@ -60,6 +61,17 @@ class Summary:
     asked: tuple[Measure, ...] = ()
     command: str = ""
     raced: bool = False
+    by_setting: Summary | None = None
+
+    @property
+    def answering(self) -> Summary:
+        """The summary whose groups the answer names, and the first table shows."""
+        return self.by_setting if self.by_setting and self.by_setting.groups else self
+
+    @property
+    def of_settings(self) -> bool:
+        """Whether its groups are the settings of a sweep with ``choose``."""
+        return any(group.cells for group in self.groups)
 
     @property
     def has_goal(self) -> bool:
@@ -69,7 +81,7 @@ class Summary:
     @property
     def choice_first(self) -> bool:
         """Whether the user asked for a choice. Otherwise the answer begins with the effects."""
-        return bool(self.decisions) and (self.has_goal or self.raced)
+        return bool(self.decisions) and (self.has_goal or self.raced or self.of_settings)
 
     @property
     def trades(self) -> list[Decision]:
@@ -79,6 +91,8 @@ class Summary:
     @cached_property
     def columns(self) -> tuple[Measure, ...]:
         """The metrics of the full table: ``measures``, and others that describe the cells and decide nothing."""
+        if self.of_settings:  # the worst of several conditions describes little that nobody asked for
+            return self.measures
         trials, known = [each for group in self.groups for each in group.trials], {each.name for each in self.measures}
         names = descriptive_metrics(self.groups, [each.groups for each in self.decisions])
         return (*self.measures, *(script_measure(name, trials) for name in names if name not in known))
@@ -93,7 +107,9 @@ class Summary:
 
     @cached_property
     def effects(self) -> Effects:
-        """What the axes change."""
+        """What the axes change. Settings have no effects of their own, because each stands for several cells."""
+        if self.of_settings:
+            return Effects()
         return effects_of(self.leading, [*self.ranking, *self.relevant], self.asked, self.decisions)
 
     @property
@@ -122,10 +138,12 @@ class Summary:
 
     def decisions_in(self, runtime: str) -> tuple[Decision, ...]:
         """Return the decisions from the trials of one runtime. Live and simulated trials are never pooled."""
+        if self.by_setting is not None:
+            return self.by_setting.decisions_in(runtime)
         # Void cells take part, so that a setting that failed under one condition is not recommended under all.
         cells = [group for group in self.groups if group.runtime == runtime]
         conditions = conditions_of(cells)
-        if self.goal.order and cells and len(conditions) == len(cells[0].point):
+        if self.goal.order and cells and not self.of_settings and len(conditions) == len(cells[0].point):
             conditions = ()  # every axis is a condition, so the goal chooses among them, such as the highest rate
         parts = [part for part in split_by(conditions, cells) if len(part) > 1 or self.goal.bounds]
         decisions = (
@@ -153,6 +171,8 @@ class Summary:
 
         It is None if every cell was excluded, or if there are several conditions, each with its own best cell.
         """
+        if self.by_setting is not None:
+            return self.by_setting.winner
         if not self.decisions and len(self.leading) == 1:
             return decide({}, self.leading, self.ranking, self.goal).winner
         return self.decisions[0].winner if len(self.decisions) == 1 else None
@@ -179,7 +199,8 @@ def summarize(result: SweepResult) -> Summary:
     trials = [each for group in groups for each in group.trials]
     script_metric = [description.metric] * (not description.command and description.metric != OUTAGE)
     measured = {name for each in trials for name in (*each.figures, *each.unmeasured)} if description.want else ()
-    goal = goal_of(description.want, measured)
+    own = {*measured, *description.titles, *description.shares}  # a part of the grid may measure only some
+    goal = goal_of(description.want, own).with_own(description.titles, description.shares)
     measures = measures_of(groups, [*script_metric, *goal.columns.values(), *description.shown])
     measures = tuple(goal.measure(each.name, trials) for each in measures)
     wanted = [goal.measure(goal.columns[key], trials) for key in goal.order]
@@ -191,7 +212,14 @@ def summarize(result: SweepResult) -> Summary:
     shown = columns_named(description.shown, trials)
     asked = tuple(each for each in measures if each.name in shown)
     command = description.command and (description.resume or description.command)
-    return Summary(tuple(groups), measures, tuple(ranking), goal, tuple(unjudged), asked, command, description.decide)
+    cells = Summary(tuple(groups), measures, tuple(ranking), goal, tuple(unjudged), asked, command, description.decide)
+    if not description.choose:
+        return cells
+    settings = settings_of(groups, description.choose, description.points)
+    named = dict.fromkeys([*goal.columns.values(), *(each.name for each in (*ranking, *asked))])
+    harmed = [each for each in measures if each.harm and each.name not in (*named, *goal.allowed)]
+    of_settings = (*(goal.measure(name, trials) for name in named), *harmed)
+    return replace(cells, by_setting=replace(cells, groups=tuple(settings), measures=of_settings))
 
 
 def measures_of(groups: Sequence[Group], more: Sequence[str] = ()) -> tuple[Measure, ...]:

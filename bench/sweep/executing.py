@@ -123,7 +123,8 @@ def _execute(sweep: Sweep, options: Options, script: str, path: Path | None) -> 
     if target is not None:
         record = publishing.publish(sweep, options, result, target)
         print(f"published: {os.path.relpath(target.folder)}, as {record.command}")
-    missed = bool(result.description.want) and not summarize(result).goal_met
+    # A script that chooses a setting has answered its question even if none will do. Only the user's goal is a gate.
+    missed = bool(options.want if sweep.choose else result.description.want) and not summarize(result).goal_met
     codes = [result.exit_code(options.fail_on_harm)] + [EXIT_THRESHOLD] * (bool(broken) or missed)
     if before is not None:
         codes.append(against(before, of_sweep(result), tolerances(sweep.thresholds), force=options.force))

@@ -6,7 +6,7 @@ The model is irace (López-Ibáñez et al. 2016). :mod:`bench.stats.contest` say
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from typing import Generic
 
 from ..execution.plan import J, Plan
@@ -86,6 +86,10 @@ def remaining_text(names: Sequence[str], of: int) -> str:
     return f"{len(names)} of {of} settings remain: {listed([*some, *more])}"
 
 
+def _cells_of(settings: Iterable[Group]) -> list[Group]:
+    return [cell for setting in settings for cell in setting.parts]
+
+
 class Judge:
     """Says which trials a sweep's race needs next.
 
@@ -114,8 +118,9 @@ class Judge:
         if remaining:
             self._say(remaining_text([group.name for group in remaining], sum(len(each.groups) for each in decisions)))
         turns = []
-        for group in remaining:
-            seeds = next_seeds(max(each.seed for each in group.trials), len(remaining), workers)
+        groups = _cells_of(remaining)
+        for group in groups:
+            seeds = next_seeds(max(each.seed for each in group.trials), len(groups), workers)
             cell = self._cell(group)
             useful = [seed for seed in seeds if self._runtime != "sim" or cell.of(seed) == seed]
             turns += [CellJob.of(cell, self._runtime, seed) for seed in useful]
@@ -131,7 +136,7 @@ class Judge:
             return []
         self._resumed = True
         jobs: list[CellJob] = []
-        for group in (group for each in decisions for group in each.groups):
+        for group in _cells_of(group for each in decisions for group in each.groups):
             ended = {each.seed for each in group.trials if each.error is None}
             seeds = range(1, 1 + max(each.seed for each in group.trials))
             jobs += [CellJob.of(self._cell(group), self._runtime, seed) for seed in seeds if seed not in ended]
@@ -145,7 +150,7 @@ class Judge:
                 attempts[index, row.result.seed] = max(row.attempt, attempts.get((index, row.result.seed), 0))
         jobs = []
         for decision in decisions:
-            for group in decision.groups:
+            for group in _cells_of(decision.groups):
                 marks = [disturbances_of(group.trials, metric) for metric in decision.deciding]
                 cell = self._cell(group)
                 hit = (each for each, *found in zip(group.trials, *marks, strict=True) if any(found))

@@ -20,7 +20,7 @@ from .. import model
 from ..capacity import limit_text
 from ..cell_names import nodes_down
 from ..numbers import estimate_text, value_text
-from .table import axis_columns, harmless_cell, legend_of, metric_cell, shown_rows, verdict_cell
+from .table import axis_columns, harmless_cell, legend_of, metric_cell, shares_note, shown_rows, verdict_cell
 
 WIDTH = 100
 MOST_METRICS = 4
@@ -92,6 +92,7 @@ def brief_table(summary: Summary, chosen: Collection[Group] = (), width: int = W
         _in_every_row([each for each in equal if not (each.metric and summary.effects.service)]),
         SERVICE_NOTE * any(each.heading == SERVICE for each in needed),
         legend_of(groups, [*_cells_of_metrics(needed), *map(_bare, _cells_of_metrics(equal))]),
+        shares_note([each.metric for each in needed if each.metric]),
         table.note,
     ]
     note = " ".join(filter(None, said))

@@ -73,7 +73,7 @@ def axis_columns(groups: Sequence[Group], without: str = "") -> list[tuple[str, 
     cells = [
         Cell(
             text,
-            link=f"#{model.cell_anchor(group)}" * model.ran(group.trials),
+            link=f"#{model.cell_anchor(group.parts[0])}" * model.ran(group.trials),
             below=f"({model.world(group.runtime)})" * both,
         )
         for text, group in zip(first, groups, strict=True)
@@ -116,7 +116,8 @@ def metric_cell(measure: Measure, group: Group) -> Cell:
         return Cell("too few operations", look="faint")
     if found is None:
         return _MISSING if measure.harm else Cell("-", look="faint")
-    bad = math.isinf(found.worst) or (found.value > 0 and (measure.built_in == UNSERVED or measure.harm))
+    counts_bad_cases = measure.built_in == UNSERVED or measure.harm or measure.pooled
+    bad = math.isinf(found.worst) or (found.value > 0 and counts_bad_cases)
     text, below = estimate_text(measure, found), interval_text(measure, found)
     if measure.harm and measure.name in _may_hide(group):
         text = f"at least {text}" if found.value else "none seen"
@@ -179,17 +180,34 @@ def _marks(cells: Sequence[Cell]) -> list[str]:
 
 def legend_of(groups: Sequence[Group], cells: Sequence[Cell]) -> str:
     """Only what the table cannot be read without: its brackets and its marks."""
-    sizes = sorted({len(group.counted) for group in groups} - {0, 1})
+    sizes = [size for size in _sizes(groups) if size > 1]
     brackets = any(cell.below for cell in cells)
     kinds = dict.fromkeys("their range" if interval(range(size)).level < LEVEL else "a 95% interval" for size in sizes)
     said = [f"Medians over trials, with {' or '.join(kinds)} in brackets."] * bool(kinds and brackets)
     if any(each.capacity for group in groups for each in group.trials):
         said = ["A capacity's brackets reach up to a rate that did not hold. Latencies are measured at the capacity."]
-    return " ".join([*said, *_marks(cells)])
+    return " ".join([*said, *_worst_of(groups), *_marks(cells)])
+
+
+def _sizes(groups: Sequence[Group]) -> list[int]:
+    """The numbers of trials on which the estimates rest."""
+    return sorted({len(cell.counted) for group in groups for cell in group.parts} - {0})
+
+
+def _worst_of(groups: Sequence[Group]) -> list[str]:
+    """Over which axes a row takes the worst value, if it stands for several cells."""
+    varied = (axis for group in groups for axis in group.parts[0].point if len(split_by([axis], group.parts)) > 1)
+    axes = listed([*map(axis_title, dict.fromkeys(varied))])
+    return [f"Each number is the worst over all values of {axes}."] * bool(axes)
+
+
+def shares_note(measures: Sequence[Measure]) -> str:
+    """That a script's shares are no medians; empty if it has none."""
+    return "A share of bad cases is the mean over all trials." * any(each.pooled for each in measures)
 
 
 def _note(groups: Sequence[Group], measures: Sequence[Measure], cells: Sequence[Cell]) -> str:
-    said = [_intervals(sorted({len(group.counted) for group in groups} - {0}))]
+    said = [_intervals(_sizes(groups)), *_worst_of(groups), shares_note(measures)]
     names = {each.built_in for each in measures}
     if any(each.capacity for group in groups for each in group.trials):
         said = [NOTE]

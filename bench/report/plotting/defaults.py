@@ -128,7 +128,9 @@ def further_plots(result: SweepResult, summary: Summary, everything: bool) -> li
     if not cells or PART in cells[0].point:
         return []
     kinds, drawn = {plot.kind for plot in first}, {each.name for plot in first for each in plot.y}
-    others = [each for each in summary.measures if everything and each.name not in drawn and _measured(each, cells)]
+    # The table of settings has only the worst cell of each, so its metrics are always drawn over the whole grid.
+    wanted = summary.answering.measures if everything or summary.by_setting else ()
+    others = [each for each in wanted if each.name not in drawn and _measured(each, cells)]
     phases = [each for each in map(measure, RECOVERY) if _measured(each, cells)]
     found = [metric_plot(result, cells, each[:4]) for each in (others, phases) if each and len(cells) > 1]
     if everything:
