@@ -69,7 +69,7 @@ def concluded(
 
 def _chosen(found: Conclusion, result: SweepResult) -> Conclusion:
     """The judge's choice, and then what the script adds to it. A part without the settings has only the latter."""
-    if found.answer and not summarize(result).answering.of_settings:
+    if found.answer and summarize(result).by_setting is None:
         return found
     judged = _answered(found, result)
     return replace(judged, answer=f"{judged.answer}\n{found.answer}".strip())

@@ -66,7 +66,7 @@ class Summary:
     @property
     def answering(self) -> Summary:
         """The summary whose groups the answer names, and the first table shows."""
-        return self.by_setting if self.by_setting and self.by_setting.groups else self
+        return self.by_setting or self
 
     @property
     def of_settings(self) -> bool:
@@ -213,9 +213,8 @@ def summarize(result: SweepResult) -> Summary:
     asked = tuple(each for each in measures if each.name in shown)
     command = description.command and (description.resume or description.command)
     cells = Summary(tuple(groups), measures, tuple(ranking), goal, tuple(unjudged), asked, command, description.decide)
-    if not description.choose:
+    if not (settings := settings_of(groups, description.choose, description.points)):
         return cells
-    settings = settings_of(groups, description.choose, description.points)
     named = dict.fromkeys([*goal.columns.values(), *(each.name for each in (*ranking, *asked))])
     harmed = [each for each in measures if each.harm and each.name not in (*named, *goal.allowed)]
     of_settings = (*(goal.measure(name, trials) for name in named), *harmed)
