@@ -9,7 +9,6 @@ from __future__ import annotations
 import ast
 import csv
 import math
-import re
 import tempfile
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass
@@ -131,6 +130,7 @@ def _examine_simulated(folder: Path, recorded: Recorded, full: bool, jobs: int |
         if told := _full_comparison(folder, recorded, rows, timings, jobs):
             return Finding("stale", told)
         notes = [f"{plural(len(rows), 'cell')} compared"]
+        notes += ["its recommendation was not stored, and is not compared"] * (record.recommended is None)
     elif retraced:
         notes.append(f"{retraced} changed, but not what is published about their cells (--full compares all cells)")
     notes += [f"not compared, as they vary from run to run: {', '.join(sorted(timings))}"] * bool(timings)
@@ -191,9 +191,10 @@ def _full_comparison(
     record = recorded.record
     with simulate(recorded, folder, jobs) as new, tempfile.TemporaryDirectory() as scratch:
         # A conclusion that was drawn from live trials too cannot be drawn again unless they are stored.
-        if (folder / LIVE).is_file() or not any(cell.live for cell in record.cells):
+        can_conclude = (folder / LIVE).is_file() or not any(cell.live for cell in record.cells)
+        if can_conclude and (before := record.recommended) is not None:
             write(new, recorded.sweep, Path(scratch, "new"))
-            before, now = _recommended(folder), _recommended(Path(scratch, "new"))
+            now = Published.read(Path(scratch, "new")).recommended or ()
             if before != now:
                 return f"it recommended {' and '.join(before) or 'nothing'}, and now {' and '.join(now) or 'nothing'}"
     for index, published in rows.items():
@@ -203,16 +204,6 @@ def _full_comparison(
         if told := _contradictions(trials, published, {}, timings, int(published["trials"])):
             return told
     return ""
-
-
-def _recommended(folder: Path) -> list[str]:
-    """The rows that a result's table shows in bold."""
-    table = folder / "table.md"
-    text = table.read_text(encoding="utf-8") if table.is_file() else ""
-    rows = (re.findall(r"\| \*\*(.*?)\*\*(?= \|)", line) for line in text.splitlines() if line.startswith("| **"))
-    # Earlier tables had all axes in one column, with the runtime last.
-    labels = (", ".join(value for value in row if value != "-") for row in rows)
-    return sorted(re.sub(r"( \((?:live|simulated)\))(.+)", r"\2\1", label) for label in labels)
 
 
 def _examine_study(folder: Path, record: Published, full: bool) -> Finding:

@@ -16,6 +16,7 @@ import msgspec
 from ..errors import UsageError
 from ..history.readers.text import json_text
 from ..report.basis import basis
+from ..results.decision import Ruling
 from ..results.grid import Cell, axis_title, frozen
 from ..results.store import Row, all_columns
 from ..stats.significance import FEWEST
@@ -49,6 +50,8 @@ class Published(msgspec.Struct, frozen=True, kw_only=True):
         cells: in the order of the grid, followed by those that a search added. A study has none.
         live_origin: the :data:`ORIGIN` of the live trials, if they were kept from an earlier run.
         alike_by: the title of the metric in which the trials show no difference between any cells; else empty.
+        ruling: the decisions of a sweep; None if its answer is a script's own.
+        recommended: the settings that the result recommends. None for a study, and for releases up to 0.4.0.
     """
 
     command: str
@@ -64,6 +67,8 @@ class Published(msgspec.Struct, frozen=True, kw_only=True):
     cells: tuple[Ran, ...]
     live_origin: dict[str, Any] | None = None
     alike_by: str | None = None
+    ruling: Ruling | None = None
+    recommended: tuple[str, ...] | None = None
 
     @classmethod
     def read(cls, folder: Path) -> Published:

@@ -17,7 +17,7 @@ import msgspec
 
 from ..errors import UsageError, unknown_name
 from ..provenance import ROOT
-from ..report.conclusions import alike_by, concluded
+from ..report.conclusions import alike_by, concluded, recommended
 from ..results.grid import Cell, Point, calibrated, describe
 from ..results.repeats import MOST_REPEATS, key_of
 from ..results.result import Options, SweepResult
@@ -315,7 +315,9 @@ def write(publication: Publication, sweep: Sweep, folder: Path) -> None:
             write_reference(new, [(cell, own[at % len(own)].result) for at, (cell, own) in enumerate(simulated)])
         if simulated and live and publication.record.script_digest:
             LiveTrials(publication.measure_digest, live).write(new)
-        msgspec.structs.replace(publication.record, alike_by=alike_by(result)).write(new)
+        msgspec.structs.replace(
+            publication.record, alike_by=alike_by(result), ruling=conclusion.ruling, recommended=recommended(conclusion)
+        ).write(new)
         write_basis(new)
 
 

@@ -130,11 +130,23 @@ def test_a_full_comparison_finds_another_recommendation_and_cells_outside_the_sa
     assert examine(FOLDER, full=True, jobs=1).state == "current"
     Path("factor").write_text("0.999")
     assert examine(FOLDER).state == "current"
-    assert examine(FOLDER, full=True, jobs=1).reason == "it recommended a, and now b\\|c"
+    assert examine(FOLDER, full=True, jobs=1).reason == "it recommended a, and now b|c"
+    record = Published.read(FOLDER)
+    msgspec.structs.replace(record, recommended=None).write(FOLDER)  # as a release up to 0.4.0 published it
+    found = examine(FOLDER, full=True, jobs=1)
+    assert found.state == "current" and "its recommendation was not stored" in found.reason
+    record.write(FOLDER)
     Path("factor").write_text("1.001")
     Path("slow-b|c-3").touch()
     assert examine(FOLDER).state == "current"
     assert examine(FOLDER, full=True, jobs=1).reason.startswith("kind b|c, size 3: the median of cost_s was")
+
+
+def test_the_decision_of_a_sweep_is_published_as_data() -> None:
+    edit(TOY, "conclude=conclude", 'choose=("kind",), want="cost_s"')
+    publish(*run())
+    record = Published.read(FOLDER)
+    assert record.recommended == ("kind a",) and record.ruling is not None and record.ruling.form == "decided"
 
 
 def test_rows_differ_by_more_than_their_last_digits() -> None:
