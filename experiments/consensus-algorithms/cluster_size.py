@@ -8,13 +8,11 @@ from __future__ import annotations
 
 from statistics import median
 
-from bench.results.answer import number
 from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.panels import by_axis, one_world
 from bench.theory.quorums import kth_of_n
-from bench.trial import Trial
+from bench.trial import Result, Trial
 from bench.trial.presets import closed_loop
+from bench.trial.record import RunRecord
 from bench.units import plural
 
 UP = 0.99
@@ -26,27 +24,15 @@ def trial(nodes: int) -> Trial:
     return closed_loop("raft", 32, nodes=nodes, network="lan", load_s=1.0, keys=256, mix="cas-only")
 
 
-def _no_majority(nodes: int) -> float:
-    """The share of the time without a majority, if servers fail independently."""
-    return 1 - kth_of_n(UP, nodes // 2 + 1, nodes)
+def measure(result: Result, _: RunRecord) -> dict[str, float | None]:
+    """What the size gains, by arithmetic: servers are assumed to fail independently."""
+    nodes = result.spec.nodes
+    return {"may_be_down": (nodes - 1) // 2, "no_majority_share": 1 - kth_of_n(UP, nodes // 2 + 1, nodes)}
 
 
 def conclude(result: SweepResult) -> Conclusion:
-    """The price of two more servers, and the projection from live trials."""
-    df = result.frame()
-    df = df[df["trial"] == "complete"]
-    if df.empty:
-        return Conclusion(answer="No trial was complete.")
+    """The projection from live trials to separate machines."""
     details = []
-    simulated = df[df["runtime"] == "sim"]
-    for nodes, rows in simulated.groupby("nodes"):
-        n = int(nodes)
-        details.append(
-            f"{plural(n, 'server')}, simulated: {rows['throughput_ops_s'].median():,.0f} operations/s, p50 "
-            f"{rows['p50_s'].median() * 1e3:.2f} ms, {rows['messages_per_operation'].median():.2f} messages per "
-            f"operation between servers; {(n - 1) // 2} may be down; with each up {UP:.0%} of the time a majority is "
-            f"up {kth_of_n(UP, n // 2 + 1, n):.6%} of it."
-        )
     for nodes in sorted({row.point["nodes"] for row in result.rows if row.result.runtime == "ray"}):
         live = [row.result for row in result.rows if row.result.runtime == "ray" and row.point["nodes"] == nodes]
         live = [each for each in live if each.trial == "complete" and each.projection is not None]
@@ -63,52 +49,7 @@ def conclude(result: SweepResult) -> Conclusion:
             f"the busiest server spends {cpu:.1f} us of CPU, {sent:,.0f} bytes and {syncs:.2f} syncs per operation, "
             f"and would saturate at {projected:,.0f} operations/s on a machine of its own."
         )
-    world = one_world(df)
-    rates = world.groupby("nodes")["throughput_ops_s"].median()
-    chosen = min((nodes for nodes in rates.index if nodes >= 3), default=None)
-    answer = (
-        f"Choose {chosen} servers if one failure at a time is enough: it is the smallest size tried that survives one."
-        if chosen
-        else "No size tried survives the loss of a server, which takes three."
-    )
-    if len(rates) > 1 and rates.iloc[0] > 0:
-        left = rates.iloc[-1] / rates.iloc[0]
-        answer += (
-            f" From {rates.index[0]} to {rates.index[-1]} servers throughput {'falls' if left < 1 else 'rises'} to "
-            f"{left:.0%}{' in simulation' * bool(len(simulated))}."
-        )
-    columns = {
-        "operations per second": statistic("throughput_ops_s"),
-        "median latency": statistic("p50_s", "s"),
-        "servers that may be down": lambda rows: number((rows["nodes"].iloc[0] - 1) // 2, "", "computed"),
-        f"time without a majority, if each is up {UP:.0%}": lambda rows: number(
-            _no_majority(int(rows["nodes"].iloc[0])), "share", "computed"
-        ),
-    }
-    return Conclusion(
-        answer=answer,
-        table=compared(world, "nodes", columns, recommended={"nodes": chosen}, heading="servers"),
-        details=details,
-        panels=[
-            by_axis(
-                df,
-                "nodes",
-                "throughput_ops_s",
-                title="Throughput by cluster size",
-                x_label="servers",
-                y_label="operations per second, 32 clients",
-            ),
-            by_axis(
-                df,
-                "nodes",
-                "p50_s",
-                title="Latency by cluster size",
-                x_label="servers",
-                y_label="median latency [ms]",
-                scale=1e3,
-            ),
-        ],
-    )
+    return Conclusion(answer="", details=details)
 
 
 sweep = Sweep(
@@ -116,10 +57,18 @@ sweep = Sweep(
     question="What does a larger Raft cluster cost, and what does it gain?",
     grid={"nodes": [1, 3, 5, 7, 9]},
     trial=trial,
+    measure=measure,
     seeds=10,
     live=3,
     metric="throughput_ops_s",
     conclude=conclude,
+    choose=("nodes",),
+    want="may_be_down >= 1, then highest throughput",
+    show=("p50_s", "no_majority_share"),
+    titles={
+        "may_be_down": "servers that may be down",
+        "no_majority_share": f"time without a majority at {UP:.0%} uptime",
+    },
     axes={
         "nodes": "Number of servers in the cluster. Every two more let one more be down, and cost the leader more "
         "messages.",

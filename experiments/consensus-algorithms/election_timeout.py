@@ -1,15 +1,12 @@
 """Which election timeout should a Raft cluster use, given the round trip between its servers?
 
 The leader stalls once, as long as leaders do in use, and is killed later, under open-loop load. A short timeout notices
-the crash sooner; it also deposes a leader that merely stalls, and on a slow link it splits more votes. The advice is
-computed from simulated trials; live ones show whether the simulation can be believed. If there are only live
-trials, it is computed from those.
+the crash sooner; it also deposes a leader that merely stalls, and on a slow link it splits more votes. The choice
+rests on the simulated trials, and a few live ones show whether the simulation can be believed.
 """
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
@@ -18,15 +15,8 @@ from bench.faults.spec import Crash, Pause
 from bench.faults.stalls import SOURCE, stall_s
 from bench.metrics.recovery import leader_at
 from bench.network import Lognormal, Network
-from bench.report.model import seconds_text, world
-from bench.results import answer
-from bench.results.grid import listed, show, spaced
-from bench.stats.contest import best_of
-from bench.stats.decision import Standard
-from bench.stats.intervals import Interval, interval, share
-from bench.stats.sample import Sample
-from bench.sweep import Conclusion, Counts, Panel, Sweep, SweepResult, observed
-from bench.sweep.subsets import one_world
+from bench.results.grid import show, spaced
+from bench.sweep import Conclusion, Panel, Sweep, SweepResult, observed
 from bench.theory import divergence
 from bench.theory.votes import outage
 from bench.trial import Result, ServiceTimes, Trial
@@ -42,12 +32,6 @@ if TYPE_CHECKING:
 
 Timeout = tuple[float, float]
 
-TAIL = 0.9
-"""The advice compares the outage that nine crashes in ten do not exceed: split votes live in the tail."""
-TOLERATED = 0.02
-"""Share of trials, each with a stall, with an election nobody needed, above which a timeout is too short."""
-TOLERATED_SILENT = 0.01
-"""Share of trials that had not recovered when the load ended, above which a timeout is not advised however fast."""
 RATE = 150.0
 """Operations a second, arriving at random."""
 JITTER = 0.3
@@ -78,55 +62,18 @@ def trial(nodes: int, rtt_s: float, election_timeout_s: Timeout, seed: int) -> T
     )
 
 
-def measure(_: Result, record: RunRecord) -> dict[str, float | None]:
+def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     """The outage after the crash alone, and whether it hit a leader: the longest one of a trial may be the stall."""
     crash = next((fault for fault in record.faults if fault.kind == "crash"), None)
     if crash is None:
         return {}
     hit = leader_at(record.leaders, crash.start) in crash.targets
-    return {"crash_hit": float(hit), "back_s": writes_again(record.history, [crash.start]) if hit else None}
-
-
-# --- the advice -----------------------------------------------------------------------------------------------------
-
-
-@dataclass(frozen=True)
-class Choice:
-    """What to do in one setting.
-
-    Attributes:
-        timeout: the advised range in seconds; None where the trials cannot tell the best apart.
-        tail: timeout -> the outage in s that nine crashes in ten do not exceed; infinite where more than one in ten had
-            not ended when the trial did.
-        tied: timeouts not told apart from the best, the best included.
-        restless: timeouts ruled out because elections happened that no crash asked for.
-        silent: timeouts ruled out because too many trials had not recovered when the load ended.
-        counts: timeout -> what became of its trials, of those too of which none can be compared.
-        needless: timeout -> the share of stalls that caused a needless election.
-    """
-
-    nodes: int
-    rtt_s: float
-    timeout: Timeout | None
-    tail: dict[Timeout, Interval]
-    tied: tuple[Timeout, ...]
-    restless: tuple[Timeout, ...]
-    silent: tuple[Timeout, ...] = ()
-    counts: Mapping[Timeout, Counts] = field(default_factory=dict)
-    needless: Mapping[Timeout, answer.Metric] = field(default_factory=dict)
-
-    @property
-    def ruled_out(self) -> tuple[Timeout, ...]:
-        """Timeouts that are not advised, however short their outages."""
-        return tuple(t for t in self.counts if t in self.restless or t in self.silent)
-
-
-@dataclass(frozen=True)
-class Advice:
-    """The advice in words, and the choices it is made of. The first line is the answer; the others are details."""
-
-    text: str
-    choices: tuple[Choice, ...]
+    return {
+        "crash_hit": float(hit),
+        "back_s": writes_again(record.history, [crash.start]) if hit else None,
+        "deposed": float(result.leader_changes > 1),
+        "silent": float(result.unavailable_censored),
+    }
 
 
 def usable(df: pd.DataFrame) -> pd.DataFrame:
@@ -138,152 +85,6 @@ def usable(df: pd.DataFrame) -> pd.DataFrame:
         df = df.assign(leader_hit=df["crash_hit"] > 0, unavailable_s=df["back_s"].fillna(df["unavailable_s"]))
     asked = df["leader_hit"] | df["unavailable_censored"].astype(bool)
     return df[(df["trial"] == "complete") & asked & df["unavailable_s"].notna()]
-
-
-def choose(nodes: int, rtt_s: float, trials: dict[Timeout, pd.DataFrame]) -> Choice:
-    """The best timeout of one setting, or which ones cannot be told apart.
-
-    Args:
-        nodes, rtt_s: the setting.
-        trials: timeout -> all its trials, void ones and those in which the crash hit no leader too: they are counted,
-            and only what is :func:`usable` is compared.
-    """
-    counts = {timeout: Counts.of(rows) for timeout, rows in trials.items()}
-    cells = {timeout: rows for timeout, every in trials.items() if len(rows := usable(every))}
-    if not cells:
-        return Choice(nodes, rtt_s, None, {}, (), (), (), counts)
-    outages = {timeout: observed(rows, "unavailable_s") for timeout, rows in cells.items()}
-    tail = {timeout: interval(values, TAIL) for timeout, values in outages.items()}
-    deposed = {t: share(rows["leader_changes"] > 1) for t, rows in cells.items()}
-    # A timeout whose interval crosses the bound gives way to one that stayed within it: a tie goes to the safer one.
-    calm = any(each.estimate <= TOLERATED for each in deposed.values())
-    restless = tuple(t for t, each in deposed.items() if (each.estimate if calm else each.low) > TOLERATED)
-    silent = tuple(t for t, values in outages.items() if share(np.isinf(values)).low > TOLERATED_SILENT)
-    candidates = [t for t in cells if t not in restless and t not in silent]
-    ranked = sorted(candidates or cells, key=lambda t: tail[t].estimate)
-    best = ranked[0]
-    ranges = {t: {at: (each, each) for at, each in enumerate(outages[t])} for t in ranked}
-    samples = {t: Sample(ranges[t], estimate=(tail[t].estimate, tail[t].estimate), q=TAIL) for t in ranked}
-    # No race repeats this test of the tail, but the sweep makes it for several sizes and round trips.
-    tied = best_of(samples, Standard(alpha=0.01, repeated=False))
-    clear = len(tied) == 1 and tail[best].known and bool(candidates)
-    source: answer.Source = "measured" if (cells[best]["runtime"] == "ray").all() else "simulated"
-    needless = {t: answer.counted((rows["leader_changes"] > 1).sum(), len(rows), source) for t, rows in cells.items()}
-    return Choice(nodes, rtt_s, best if clear else None, tail, tuple(tied), restless, silent, counts, needless)
-
-
-def advise(df: pd.DataFrame) -> Advice:
-    """Which timeout to choose for each round trip, from the simulated trials of ``df``, or else the live ones."""
-    choices = []
-    for (nodes, rtt), rows in one_world(df).groupby(["nodes", "rtt_s"]):
-        trials: dict[Timeout, pd.DataFrame] = dict(iter(rows.groupby("election_timeout_s")))
-        choices.append(choose(int(nodes), float(rtt), trials))
-    if not any(choice.tail for choice in choices):
-        text = "No trial in which a leader was killed is complete: there is nothing to advise."
-        return Advice("\n".join([text, *_told(choices)]), ())
-    lines = [f"{_headline(choices)} {_assumption(choices)}"]
-    for rtt in sorted({choice.rtt_s for choice in choices}):
-        alike: dict[tuple[object, ...], list[Choice]] = {}
-        for choice in choices:
-            if choice.rtt_s == rtt and choice.tail:
-                key = (choice.timeout, choice.tied if choice.timeout is None else (), choice.silent, choice.restless)
-                alike.setdefault(key, []).append(choice)
-        lines += [_line(group, whole=len(alike) == 1) for group in alike.values()]
-        lines += _told([choice for choice in choices if choice.rtt_s == rtt])
-    return Advice("\n".join(line for line in lines if line), tuple(choices))
-
-
-def _told(choices: Sequence[Choice]) -> list[str]:
-    """One line for each setting on the trials that no figure shows: void ones, and those that had not recovered."""
-    lines = []
-    for choice in choices:
-        told = [f"{_name(timeout)}: {text}" for timeout, found in choice.counts.items() if (text := found.text())]
-        told += [
-            f"{_name(timeout)}: the crash hit a leader in none of {found.trials} trials"
-            for timeout, found in choice.counts.items()
-            if timeout not in choice.tail and not found.text()
-        ]
-        if told:
-            lines.append(f"Round trip {spaced(choice.rtt_s)}, {choice.nodes} nodes, {'; '.join(told)}.")
-    return lines
-
-
-def _headline(choices: Sequence[Choice]) -> str:
-    """The first sentence: which timeout to choose, and why."""
-    chosen = {choice.timeout for choice in choices}
-    if all(set(choice.ruled_out) >= set(choice.tail) for choice in choices):
-        return "Try longer election timeouts: each of these caused needless elections or outages that did not end."
-    if not any(found.known for choice in choices for found in choice.tail.values()):
-        seen = [f"{row.metrics[1].text} with {row.setting}" for row in comparison(choices).rows]
-        return (
-            f"These trials are too few to tell which election timeout is best; the p{100 * TAIL:.0f} outage after a "
-            f"crash was {listed(seen)}."
-        )
-    if chosen == {None}:
-        return "These trials cannot tell which election timeout is best."
-    best, *others = sorted(timeout for timeout in chosen if timeout is not None)
-    if others:
-        names = " or ".join(map(_name, (best, *others)))
-        return f"The best election timeout depends on the round trip and the cluster size: {names} (see the details)."
-    where = [choice for choice in choices if choice.timeout == best]
-    some = f" in {len(where)} of {len(choices)} settings (the others are undecided)" * (None in chosen)
-    outage_s = max(choice.tail[best].estimate for choice in where)
-    deposes = any(timeout < best for choice in where for timeout in choice.restless)
-    why = "shorter ones replace leaders that only stall, and" if deposes else "it recovers soonest, and"
-    return (
-        f"Choose an election timeout of {_name(best)}{some}: {why} {TAIL:.0%} of crashes are over within "
-        f"{seconds_text(outage_s)}."
-    )
-
-
-def _assumption(choices: Sequence[Choice]) -> str:
-    """The second sentence: what the advice rests on."""
-    trips = sorted({choice.rtt_s for choice in choices})
-    span = " to ".join(dict.fromkeys(map(spaced, (trips[0], trips[-1]))))
-    return (
-        f"This assumes round trips of {span}, and leaders that stall as in one etcd cluster with a slow disk "
-        "(mostly under 1 s)."
-    )
-
-
-def _name(timeout: Timeout | None) -> str:
-    return show("election_timeout_s", timeout)
-
-
-def _line(group: Sequence[Choice], *, whole: bool) -> str:
-    """One line on settings with the same choice; ``whole``: they are all settings of that round trip."""
-    first = group[0]
-    where = f"Round trip {spaced(first.rtt_s)}"
-    if not whole or len(group) == 1:
-        where += f", {' and '.join(str(choice.nodes) for choice in group)} nodes"
-    if first.timeout is None:
-        if first.silent and set(first.silent) >= set(first.tail):
-            return f"{where}: with every timeout some trials had not recovered when the load ended: none is advised."
-        if set(first.ruled_out) >= set(first.tail):
-            return f"{where}: no timeout is advised.{_punished(group)}"
-        if not any(found.known for choice in group for found in choice.tail.values()):
-            return f"{where}: too few trials to choose; give it more time with --budget, or raise --live."
-        worse = [t for t in first.tail if t not in first.tied and t not in first.ruled_out]
-        ruled_out = f"; {' and '.join(map(_name, worse))} took longer" if worse else ""
-        return f"{where}: {' and '.join(map(_name, first.tied))} cannot be told apart{ruled_out}.{_punished(group)}"
-    tails = [(choice.nodes, choice.tail[first.timeout].estimate) for choice in group]
-    named = [f"{tail * 1e3:.0f} ms" + (f" ({nodes} nodes)" if len(tails) > 1 else "") for nodes, tail in tails]
-    outages = " and ".join(named)
-    rivals = [(c, t) for c in group for t in c.tail if t not in c.ruled_out]
-    ratios = [c.tail[t].estimate / c.tail[first.timeout].estimate for c, t in rivals]
-    slower = [ratio for ratio in ratios if 1 < ratio < np.inf]
-    rival = f"; the next best took {min(slower):.1f} times as long" if slower else ""
-    over = f"Nine crashes in ten were over within {outages}{rival}."
-    return f"{where}: choose {_name(first.timeout)}. {over}{_punished(group)}"
-
-
-def _punished(group: Sequence[Choice]) -> str:
-    """Why timeouts were ruled out, as sentences with a space before each."""
-    restless = sorted({timeout for choice in group for timeout in choice.restless})
-    silent = sorted({timeout for choice in group for timeout in choice.silent})
-    text = f" {' and '.join(map(_name, restless))} held needless elections." if restless else ""
-    names = " and ".join(map(_name, silent))
-    return text + (f" With {names} too many trials had not recovered when the load ended." if silent else "")
 
 
 def inside_band(df: pd.DataFrame) -> tuple[int, int]:
@@ -301,111 +102,32 @@ def inside_band(df: pd.DataFrame) -> tuple[int, int]:
     return inside, total
 
 
-# --- the report -----------------------------------------------------------------------------------------------------
-
-
 def conclude(result: SweepResult) -> Conclusion:
-    """The answer, the trade-off behind it as a table and a plot, and the outages at each round trip."""
+    """What the choice assumes, whether the simulation can be believed, and the outages at each round trip."""
     df = result.frame()
-    advice = advise(df) if len(df) else Advice("No trial finished.", ())
-    first, *lines = advice.text.splitlines()
-    table = comparison(advice.choices, recommend=not (len(df) and (df["verdict"] == "invalid").any()))
-    panels = [_panel(df, rtt) for rtt in sorted(df["rtt_s"].unique())] if len(df) else []
+    trips = sorted(df["rtt_s"].unique())
+    span = " to ".join(dict.fromkeys(map(spaced, (trips[0], trips[-1]))))
+    rows = usable(df)
     return Conclusion(
-        answer=first,
-        table=table if table.rows else None,
-        details=[*lines, *_details(df, advice.choices)] if len(df) else [],
-        panels=[_trade_off(table), *panels] if table.rows else panels,
+        answer=f"This assumes round trips of {span}, and leaders that stall as in one etcd cluster with a slow disk "
+        "(mostly under 1 s).",
+        details=[*_against_live(df), *_against_model(rows[rows["runtime"] == "sim"])],
+        panels=[_panel(df, rtt) for rtt in trips],
         invitation="now break it: bench run raft --runtime sim --mutant vote-not-persisted\n"
         "for your own cluster: bench ask election-timeout network=rtt.csv stalls=gc.log",
     )
 
 
-def comparison(choices: Sequence[Choice], *, recommend: bool = True) -> answer.Comparison:
-    """Each timeout with its needless elections and its outage, in the setting where each is worst.
-
-    The settings are not pooled: the same seed has the same stall in all of them, so they are not independent.
-    """
-    advised = {choice.timeout for choice in choices} - {None} if recommend else set()
-    rows = []
-    for timeout in sorted({timeout for choice in choices for timeout in choice.tail}):
-        tried = [choice for choice in choices if timeout in choice.tail]
-        needless = max((choice.needless[timeout] for choice in tried), key=lambda each: (each.value, each.high))
-        tail = max((choice.tail[timeout] for choice in tried), key=lambda each: each.estimate)
-        value, low, high = (float(each) if np.isfinite(each) else None for each in (tail.estimate, tail.low, tail.high))
-        span = f" ({seconds_text(tail.low)} to {seconds_text(tail.high)})" if tail.known and value else ""
-        text = seconds_text(value) + span if value is not None else "longer than the trial"
-        down = answer.Metric(text=text, value=value, unit="s", source=needless.source, low=low, high=high)
-        rows.append(answer.Choice(_name(timeout), (needless, down), recommended=advised == {timeout}))
-    columns = ("stalls that cause an election", f"p{100 * TAIL:.0f} outage after a crash")
-    return answer.Comparison(columns, tuple(rows), "election timeout")
-
-
-def _trade_off(table: answer.Comparison) -> Panel:
-    def draw() -> Figure:
-        from matplotlib.figure import Figure
-        from matplotlib.ticker import PercentFormatter
-
-        from bench.report.plots import HEIGHT, INK, WIDTH, style
-
-        with style() as palette:
-            figure = Figure(figsize=(WIDTH, HEIGHT))
-            axes = figure.subplots()
-            for row in table.rows:
-                needless, down = row.metrics
-                if down.value is None or needless.value is None:
-                    continue
-                x, y, colour = down.value, needless.value, palette[2 if row.recommended else 0]
-                axes.plot([x, x], [needless.low or 0, needless.high or y], color=colour, linewidth=1.4)
-                axes.plot([down.low or x, down.high or x], [y, y], color=colour, linewidth=1.4, clip_on=False)
-                axes.plot(x, y, "o", color=colour, markersize=7, clip_on=False, zorder=4)
-                label = row.setting + "\nrecommended" * row.recommended
-                top = (x, needless.high or y)
-                axes.annotate(label, top, xytext=(0, 4), textcoords="offset points", ha="center", va="bottom")
-            axes.axhline(TOLERATED, color=INK, linestyle=":", linewidth=1)
-            axes.annotate(f"{TOLERATED:.0%} tolerated", (0, TOLERATED), xytext=(4, 3), textcoords="offset points")
-            axes.set_xlim(0, 1.12 * axes.get_xlim()[1])
-            axes.set_ylim(0, 1.12 * max(axes.get_ylim()[1], 0.1))
-            axes.yaxis.set_major_formatter(PercentFormatter(1, decimals=0))
-            axes.set_xlabel(f"p{100 * TAIL:.0f} outage after a crash [s]")
-            axes.set_ylabel("stalls that cause an election")
-            return figure
-
-    return Panel(
-        title="Needless elections against the outage after a crash",
-        caption="One point per election timeout, with 95% intervals. Like the table, it shows the worst round trip "
-        "and cluster size tried. Lower and further left is better; above the dotted line is ruled out.",
-        draw=draw,
-    )
-
-
-def _details(df: pd.DataFrame, choices: Sequence[Choice]) -> list[str]:
-    used = one_world(df)
-    rows, kind = usable(used), world(used["runtime"].iloc[0])
-    details = [
-        f"The advice compares the outage that nine of ten crashes do not exceed, over {len(rows)} {kind} "
-        "crashes. With its 95% interval over trials:"
-    ]
-    for choice in choices:
-        each = ", ".join(f"{_name(timeout)}: {_span(found)}" for timeout, found in sorted(choice.tail.items()))
-        details.append(f"{choice.nodes} nodes, round trip {spaced(choice.rtt_s)}: {each or 'no trial to compare'}.")
-    extra = rows[rows["leader_changes"] > 1]
-    details.append(
-        f"In {len(extra)} of {plural(len(rows), f'{kind} trial')} the leader changed without a crash."
-        if len(extra)
-        else f"In no {kind} trial did the leader change without a crash."
-    )
-    if kind == "live":
-        return details
+def _against_live(df: pd.DataFrame) -> list[str]:
+    if (df["runtime"] == "sim").all():
+        return ["No live trial was run, so the simulation was not checked against real processes."]
     inside, total = inside_band(df)
-    if total:
-        details.append(
-            f"{inside} of {plural(total, 'live trial')} ({inside / total:.0%}) lie inside the middle 90% of the "
-            "simulated outages of their cell; about 90% would, if the simulation were exact."
-        )
-    else:
-        details.append("No live trial was run, so the simulation was not checked against real processes.")
-    return [*details, *_against_model(rows)]
+    if not total:
+        return []
+    return [
+        f"{inside} of {plural(total, 'live trial')} ({inside / total:.0%}) lie inside the middle 90% of the "
+        "simulated outages of their cell; about 90% would, if the simulation were exact."
+    ]
 
 
 def model(nodes: int, rtt_s: float, timeout: Timeout) -> np.ndarray[Any, np.dtype[np.float64]]:
@@ -422,7 +144,7 @@ def _against_model(simulated: pd.DataFrame) -> list[str]:
     for (nodes, rtt, timeout), rows in simulated.groupby(["nodes", "rtt_s", "election_timeout_s"]):
         seen = observed(rows, "unavailable_s")
         if len(seen):
-            where = f"{nodes} nodes, {spaced(rtt)}, {_name(timeout)}"
+            where = f"{nodes} nodes, {spaced(rtt)}, {show('election_timeout_s', timeout)}"
             found.append((divergence(model(nodes, rtt, timeout), seen), where))
     if not found:
         return []
@@ -433,14 +155,6 @@ def _against_model(simulated: pd.DataFrame) -> list[str]:
         f"without split votes and the clients' retries: the simulated median is closest at {here}, {near}, and "
         f"farthest at {there}, {far}."
     ]
-
-
-def _span(found: Interval) -> str:
-    def ms(value: float) -> str:
-        return f"{value * 1e3:.0f}" if np.isfinite(value) else "beyond the trial"
-
-    bounds = f" ({ms(found.low)} to {ms(found.high)})" if found.known else ""
-    return f"{ms(found.estimate)}{bounds}{' ms' if np.isfinite(found.estimate) else ''}"
 
 
 def _panel(df: pd.DataFrame, rtt_s: float) -> Panel:
@@ -490,6 +204,14 @@ sweep = Sweep(
     live_where=lambda nodes, **_: nodes == 3,  # most of the time is for simulation: advice needs many crashes
     budget_s=190.0,
     measure=measure,
+    choose=("election_timeout_s",),
+    want="deposed <= 2%, silent <= 1%, then back_s",
+    shares=("deposed", "silent"),
+    titles={
+        "deposed": "stalls that cause an election",
+        "silent": "trials without a recovery",
+        "back_s": "outage after a crash",
+    },
     axes={
         "nodes": "Number of servers in the cluster.",
         "rtt_s": "Typical round-trip time between two servers.",

@@ -10,16 +10,13 @@ import msgspec
 
 from bench.network.presets import network
 from bench.results.grid import show
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import Column, compared, share_of, statistic
-from bench.sweep.panels import by_axis, lines, one_world
-from bench.trial import Trial
+from bench.sweep import Sweep
+from bench.trial import Result, Trial
 from bench.trial.presets import leader_crash
-from bench.units import nanoseconds, plural
+from bench.trial.record import RunRecord
+from bench.units import nanoseconds
 
 TIMEOUT_S = (0.15, 0.3)
-CALM = 0.05
-"""The most needless elections per trial, on average, of an interval that is advised."""
 
 
 def trial(loss: float, heartbeat_s: float) -> Trial:
@@ -37,85 +34,15 @@ def trial(loss: float, heartbeat_s: float) -> Trial:
     )
 
 
-def _at(loss: float, column: Column) -> Column:
-    return lambda rows: column(rows[rows["loss"] == loss])
-
-
-def conclude(result: SweepResult) -> Conclusion:
-    """Needless elections by loss; the fewest heartbeats that cause next to none."""
-    df = result.complete()
-    if df.empty:
-        return Conclusion(answer="No trial was complete.")
-    df = df.assign(
-        needless=(df["leader_changes"] - 1).clip(lower=0),
-        rate=df["messages_server"] / 8.0,
+def measure(result: Result, _: RunRecord) -> dict[str, float | None]:
+    """Whether a healthy leader was deposed, what the heartbeats cost, and the time to recover from the crash."""
+    phases = result.recovery_s.detect, result.recovery_s.elect, result.recovery_s.commit
+    return {
+        "needless": float(result.leader_changes > 1),
+        "messages_per_s": result.messages.server / result.duration_s,
         # From the crash to the next leader's first commit; clients' own losses would blur a silence of theirs.
-        recovered=df["detect_s"] + df["elect_s"] + df["commit_s"],
-    )
-    world = one_world(df)
-    details, best = [], []
-    for loss, trials in world.groupby("loss"):
-        calm = []
-        for heartbeat, rows in trials.groupby("heartbeat_s"):
-            details.append(
-                f"{loss:.0%} lost, a heartbeat every {show('heartbeat_s', heartbeat)}: {rows['needless'].mean():.2f} "
-                f"needless elections in 8 s, {rows['recovered'].median() * 1e3:.0f} ms (median) from the crash to the "
-                f"next commit, {rows['rate'].median():,.0f} server messages per second."
-            )
-            if rows["needless"].mean() <= CALM:
-                calm.append(float(heartbeat))
-        word = f"{show('heartbeat_s', max(calm))}" if calm else "none of these"
-        best.append(f"{word} with {loss:.0%} lost")
-    details.append(
-        f"The longest interval with at most one needless election in twenty trials of 8 s, for timeouts of "
-        f"{show('election_timeout_s', TIMEOUT_S)}: {'; '.join(best)}."
-    )
-    worst = world.groupby(["heartbeat_s", "loss"])["needless"].mean().groupby("heartbeat_s").max()
-    chosen = max(worst.index[worst <= CALM], default=None)
-    advice = (
-        "No interval tried avoids needless elections."
-        if chosen is None
-        else f"Send a heartbeat every {show('heartbeat_s', chosen)}: it is the longest interval tried that caused "
-        f"hardly any needless elections in {plural(int((world['heartbeat_s'] == chosen).sum()), 'trial')}."
-    )
-    lost = f"up to {most:.0%} of the messages" if (most := world["loss"].max()) else "no messages"
-    columns = {
-        f"trials with a needless election, {loss:.0%} loss": _at(loss, share_of("needless"))
-        for loss in sorted(world["loss"].unique())[-3:]
+        "recovered_s": None if None in phases else sum(phases),
     }
-    columns["server messages per second"] = _at(world["loss"].min(), statistic("rate"))
-    label = df.assign(
-        lost=[f"{loss:.0%} loss" for loss in df["loss"]], ms=df["heartbeat_s"] * 1e3, hit=df["needless"] > 0
-    )
-    return Conclusion(
-        answer=f"{advice} This assumes that {lost} are lost, and election timeouts of "
-        f"{show('election_timeout_s', TIMEOUT_S)} without PreVote.",
-        table=compared(world, "heartbeat_s", columns, recommended={"heartbeat_s": chosen}, heading="heartbeat every"),
-        details=details,
-        panels=[
-            lines(
-                label,
-                "ms",
-                "hit",
-                by="lost",
-                title="Needless elections",
-                x_label="heartbeat interval [ms]",
-                y_label="trials with a needless election [%]",
-                scale=100.0,
-                mean=True,
-            ),
-            by_axis(
-                label,
-                "heartbeat_s",
-                "recovered",
-                by="lost",
-                title="From the leader's death to its successor's first commit",
-                x_label="heartbeat interval",
-                y_label="time to recover [ms]",
-                scale=1e3,
-            ),
-        ],
-    )
 
 
 sweep = Sweep(
@@ -123,9 +50,19 @@ sweep = Sweep(
     question="How often should a Raft leader send heartbeats?",
     grid={"loss": [0.0, 0.05, 0.2], "heartbeat_s": [0.015, 0.0375, 0.075, 0.1, 0.14]},
     trial=trial,
+    measure=measure,
     seeds=40,
     metric="unavailable_s",
-    conclude=conclude,
+    choose=("heartbeat_s",),
+    want="needless <= 5%, then messages_per_s",
+    show=("recovered_s",),
+    shares=("needless",),
+    titles={
+        "needless": "trials with a needless election",
+        "messages_per_s": "rate of server messages",
+        "recovered_s": "time from the crash to the next commit",
+    },
+    stated=(f"Election timeouts are {show('election_timeout_s', TIMEOUT_S)}, without PreVote.",),
     axes={
         "loss": "Share of the messages that the network loses, from 0 to 1. Each is lost independently of the others.",
         "heartbeat_s": "Time between two heartbeats of the leader. A longer interval saves messages, but fewer lost "

@@ -1,8 +1,7 @@
 """Where should the leader be when a Raft cluster spans continents?
 
-Each of five regions has one server and one client, with the round trips measured on EC2 in 2013. Trials are grouped by
-where the first election puts the leader. A write takes a round trip to the leader, and one from there to the second
-nearest region.
+Each of five regions has one server and one client, with the round trips measured on EC2 in 2013. A write takes a
+round trip to the leader, and one from there to the second nearest region.
 """
 
 from __future__ import annotations
@@ -16,10 +15,7 @@ import numpy as np
 from bench.history import OK
 from bench.history.history import READ, WRITE
 from bench.network.presets import EC2_2013, network
-from bench.results.answer import Choice, Comparison, Source, number, shown
-from bench.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.findings import contenders
 from bench.sweep.panels import one_world, tables, unfolded
 from bench.theory.quorums import between, quorum_round_trip
 from bench.theory.sampling import draw as draw_delays
@@ -28,12 +24,9 @@ from bench.units import nanoseconds
 from bench.workload.spec import Workload
 
 if TYPE_CHECKING:
-    import pandas as pd
-
     from bench.trial.record import RunRecord
 
 REGIONS = ("VA", "OR", "CA", "EU", "JP")
-NAMES = dict(zip(REGIONS, ("Virginia", "Oregon", "California", "Ireland", "Japan"), strict=True))
 WITHIN_MS = 0.6
 DRAWS = 20_000
 
@@ -61,7 +54,7 @@ def predicted_ms(leader: str, client: str, quorum: int = 3) -> float:
     return float(np.median(rng.permutation(quorums) + trips))
 
 
-def trial(reads: str, sigma: float | None = None) -> Trial:
+def trial(reads: str, sigma: float | None = None, leader_region: str | None = None) -> Trial:
     """A closed loop of one client a region, for ten seconds of which the first three are not counted.
 
     ``sigma``: of the delays' logarithm, where not the network's own.
@@ -76,6 +69,7 @@ def trial(reads: str, sigma: float | None = None) -> Trial:
         warmup=nanoseconds(3),
         liveness=nanoseconds(30),
         network=where,
+        leader_region=leader_region,
         params={"reads": reads, "election_timeout_s": (1.0, 2.0), "retry_s": 2.0},
         workload=Workload(clients=5, keys=50, mix=(("read", 0.5), ("write", 0.5))),
         service=ServiceTimes(fsync=100_000, byte=0.0),
@@ -87,81 +81,40 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
 
     None where leadership changed meanwhile.
     """
-    leaders = {node for _, node in record.leaders}
-    if len(leaders) != 1:
+    if result.leader_changes or not record.leaders:
         return {"leader": None}
     history = record.history
-    found: dict[str, float | None] = {"leader": float(int(leaders.pop()[1:]) - 1)}
+    found: dict[str, float | None] = {"leader": float(int(record.leaders[-1][1][1:]) - 1)}
     for client, region in enumerate(REGIONS):
         for kind, function in (("read", READ), ("write", WRITE)):
             chosen = (history.client == client) & (history.function == function) & (history.outcome == OK)
             times = (history.completed - history.invoked)[chosen & (history.invoked >= result.spec.warmup)]
             found[f"{kind}_s.{region}"] = float(np.median(times)) / 1e9 if len(times) >= 3 else None
+    for kind in ("read", "write"):
+        medians = [found[f"{kind}_s.{region}"] for region in REGIONS]
+        found[f"mean_{kind}_s"] = None if None in medians else float(np.mean(medians))
     return found
 
 
-def _advice(writes_s: pd.Series[float]) -> str:
-    """The best region against the worst; ``writes_s`` is sorted."""
-    (best, least), (worst, most) = ((NAMES[writes_s.index[at]], shown(writes_s.iloc[at], "s")) for at in (0, -1))
-    if len(writes_s) == 1:
-        return f"A write takes {least} on average with the leader in {best}, the only region that led."
-    among = ", the best of the regions that led" * (len(writes_s) < len(REGIONS))
-    return (
-        f"Put the leader in {best}{among}: a write takes {least} on average, against {most} with the leader in {worst}."
-    )
-
-
-def _table(
-    medians_s: pd.DataFrame, writes_s: pd.Series[float], ways: list[str], source: Source, best: str | None
-) -> Comparison:
-    """Writes and each way to read by the leader's region, on average over the clients' regions."""
-    reads = medians_s["read_s"].groupby(["reads", "leader"], observed=True).mean()
-    choices = [
-        Choice(
-            f"{NAMES[leader]} ({leader})",
-            tuple(number(each, "s", source) for each in (write, *(reads.get((way, leader), np.nan) for way in ways))),
-            recommended=leader == best and len(writes_s) > 1,
-        )
-        for leader, write in writes_s.items()
-    ]
-    return Comparison(("write", *(f"read, {way}" for way in ways)), tuple(choices), "leader in")
-
-
 def conclude(result: SweepResult) -> Conclusion:
-    """The leader's best place, the times against the model's, and the ways to read."""
+    """The times by the client's region, and how far they are from the model's."""
     df = one_world(result.complete("leader")).dropna(subset="leader")
     if df.empty:
-        return Conclusion(answer="The leader changed in every trial, so there is nothing to compare.")
-    df = df.assign(leader=[REGIONS[int(place)] for place in df["leader"]])
-    df["leader"] = df["leader"].astype("category").cat.set_categories(REGIONS)
+        return Conclusion(answer="The leader changed in every trial.")
     long = unfolded(df, ["read_s", "write_s"], "client", REGIONS)
-    medians = long.groupby(["reads", "leader", "client"], observed=True)[["read_s", "write_s"]].median() * 1e3
-    mode = df["reads"].iloc[0]
-    writes = medians["write_s"][mode].dropna()
-    means = writes.groupby("leader", observed=True).mean().sort_values()
-    ratios = [value / predicted_ms(*cell) for cell, value in writes.items()]
-    details = [f"Measured over the model's: {min(ratios):.3f} to {max(ratios):.3f} (medians, {len(ratios)} pairs)."]
-    details += [
-        f"Reads by {way}: {value:.0f} ms on average over leaders and clients."
-        for way, value in medians["read_s"].groupby("reads", sort=False).mean().items()
-    ]
-    write = {"a write [ms]": lambda rows: 1e3 * rows[rows["reads"] == mode]["write_s"].median()}
+    writes_ms = 1e3 * long.groupby(["leader_region", "client"], observed=True)["write_s"].median().dropna()
+    ratios = [value / predicted_ms(*cell) for cell, value in writes_ms.items()]
+    write = {"a write [ms]": lambda rows: 1e3 * rows["write_s"].median()}
     read = {
         f"a read, {way} [ms]": lambda rows, way=way: 1e3 * rows[rows["reads"] == way]["read_s"].median()
         for way in df["reads"].unique()
     }
-    source: Source = "simulated" if df["runtime"].iloc[0] == "sim" else "measured"
-    fastest = contenders(long[long["reads"] == mode], "leader", "write_s", how="mean")
-    advice = _advice(means / 1e3)
-    if tied := [NAMES[each] for each in fastest.values if each != means.index[0]]:
-        advice += f" These trials cannot distinguish {listed([NAMES[means.index[0]], *tied])}."
     return Conclusion(
-        answer=f"{advice} This assumes the same load from all five regions.",
-        table=_table(medians / 1e3, means / 1e3, list(df["reads"].unique()), source, fastest.winner),
-        details=details,
+        answer="This assumes the same load from all five regions.",
+        details=[f"Measured over the model's: {min(ratios):.3f} to {max(ratios):.3f} (medians, {len(ratios)} pairs)."],
         panels=[
-            tables(long, "leader", "client", values, title=f"How long {what} take, by the leader's and the client's "
-                   "region", x_label="client in", y_label="leader in", one_scale=True)
+            tables(long, "leader_region", "client", values, title=f"How long {what} take, by the leader's and the "
+                   "client's region", x_label="client in", y_label="leader in", one_scale=True)
             for what, values in (("writes", write), ("reads", read))
         ],
     )  # fmt: skip
@@ -170,16 +123,23 @@ def conclude(result: SweepResult) -> Conclusion:
 sweep = Sweep(
     name="raft-wan",
     question="Where should the leader be when a Raft cluster spans continents?",
-    grid={"reads": ["index", "follower", "lease"]},
+    grid={"reads": ["index", "follower", "lease"], "leader_region": list(REGIONS)},
     trial=trial,
     measure=measure,
-    seeds=60,
+    seeds=12,
     metric="p50_s",
     conclude=conclude,
+    named=("leader_region",),
+    choose=("leader_region",),
+    want="mean_write_s",
+    show=("mean_read_s",),
+    titles={"mean_write_s": "write latency over all regions", "mean_read_s": "read latency over all regions"},
     axes={
         "reads": "How a read is answered: by the leader after a majority confirms it (index, Raft's ReadIndex), by "
         "any server that asks the leader for its commit index (follower), or by the leader alone while its lease "
         "lasts (lease).",
+        "leader_region": "Where the leader is: Virginia (VA), Oregon (OR), California (CA), Ireland (EU) or Japan "
+        "(JP).",
     },
 )
 

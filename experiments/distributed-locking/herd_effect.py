@@ -9,18 +9,13 @@ from __future__ import annotations
 from statistics import fmean
 
 from bench.errors import UsageError
-from bench.results.answer import shown
 from bench.run import run_trial
 from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import contenders
 from bench.sweep.lockless import without_a_lock
-from bench.sweep.panels import lines
 from bench.trial import Trial
 from bench.trial.sessions import SLOW_LOG, scripted, times
 
 WORK_S = 0.02
-WAKES = {"predecessor": "watching the predecessor", "parent": "watching the parent", "poll": "polling"}
 
 
 def possible(clients: int, **_: object) -> bool:
@@ -50,36 +45,9 @@ def measured(wake: str, clients: int, poll_s: float, seed: int) -> dict[str, flo
 
 
 def conclude(result: SweepResult) -> Conclusion:
-    """What each way costs in the longest queue."""
-    df = result.complete()
-    if not len(df):
-        return Conclusion(answer="No trial was complete.")
-    most = df["clients"].max()
-    longest = df[df["clients"] == most]
-    each = longest.groupby("wake", sort=False)[["wake_ups", "handover_s"]].median()
-    best = str(each["wake_ups"].idxmin())
-    answer = (
-        f"With {most} clients, {WAKES[best]} took {'the fewest wake-ups, ' * (len(each) > 1)}"
-        f"{each['wake_ups'][best]:,.0f}{' wake-ups' * (len(each) == 1)}. "
-        f"The lock was then idle for {shown(each['handover_s'][best], 's')} between two holders."
-    )
-    fewest = contenders(longest, "wake", "wake_ups")
-    answer = fewest.claim(answer, f"the fewest wake-ups of {most} clients", WAKES.__getitem__)
-    columns = {
-        f"wake-ups of {most} clients": statistic("wake_ups"),
-        "lock idle between two holders": statistic("handover_s", "s"),
-    }
-    marked = {"wake": fewest.winner} if len(each) > 1 else None
-    table = compared(longest, ["wake", "poll_s"], columns, recommended=marked)
-    df = df.assign(wake=df["wake"].map(WAKES))
-    panels = [
-        lines(df, "clients", "wake_ups", by="wake", log_x=True, log_y=True, title="Wake-ups until all are served",
-              x_label="clients that want the lock", y_label="wake-ups until all are served"),
-        lines(df, "clients", "handover_s", by="wake", scale=1000.0, log_x=True, title="From release to the next grant",
-              x_label="clients that want the lock", y_label="lock idle between two holders [ms]"),
-    ]  # fmt: skip
-    details = [without_a_lock(trial("poll", int(most), 0.1, 1), f"with {most} clients at once")]
-    return Conclusion(answer=answer, table=table, details=details, panels=panels)
+    """What the longest queue does without a lock."""
+    most = int(result.complete()["clients"].max())
+    return Conclusion(answer="", details=[without_a_lock(trial("poll", most, 0.1, 1), f"with {most} clients at once")])
 
 
 sweep = Sweep(
@@ -91,6 +59,10 @@ sweep = Sweep(
     compute=measured,
     seeds=5,
     metric="wake_ups",
+    choose=("wake", "poll_s"),
+    want="wake_ups",
+    show=("handover_s",),
+    titles={"wake_ups": "number of wake-ups", "handover_s": "idle time between two holders"},
     axes={
         "wake": "How a waiting client learns that it may be next: it watches its predecessor in the queue, watches "
         "the parent node of the whole queue, or polls.",

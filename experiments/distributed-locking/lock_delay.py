@@ -11,10 +11,8 @@ from random import Random
 
 from bench.durations import Drawn, FromFile
 from bench.errors import UsageError
-from bench.results.answer import counted, shown
 from bench.run import run_trial
 from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
 from bench.sweep.lockless import through_a_pause
 from bench.sweep.panels import lines
 from bench.theory.locks import lost_in_a_pause
@@ -67,41 +65,17 @@ def measured(lock_delay_s: float, resource: str, pause_s: float | str, seed: int
 
 
 def conclude(result: SweepResult) -> Conclusion:
-    """What each delay leaves, and its price."""
+    """The limit of any delay, and the trials beside the formula."""
     df = result.complete()
-    if not len(df):
-        return Conclusion(answer="No trial was complete.")
-    told, advised = [], None
-    for resource, rows in df.groupby("resource", sort=False):
-        lost = rows.groupby(["lock_delay_s", "pause_s"])["lost"].mean().groupby("lock_delay_s").max()
-        how = "With a fence" if resource == "fenced" else "Without a fence"
-        if lost.all():
-            told.append(
-                f"{how}, {shown(lost.iloc[-1], 'share')} of the pauses lost an update with a lock-delay of "
-                f"{lost.index[-1]:g} s."
-            )
-            continue
-        enough = lost.index[lost == 0][0]
-        caveat = ", but a longer pause would" * (resource != "fenced")
-        delay = f" with a lock-delay of {enough:g} s" if enough else ", even without a lock-delay"
-        told.append(f"{how}, no pause lost an update{delay}{caveat}.")
-        if resource == "fenced":
-            advised = {"resource": resource, "lock_delay_s": enough}
-    columns = {
-        "pauses that lose an update": lambda rows: counted(HOLDERS * rows["lost"].sum(), HOLDERS * len(rows)),
-        "predicted": statistic("model", "share", "mean", "computed"),
-        "a dead holder blocks for": statistic("free_s", "s"),
-    }
-    named = df.assign(resource=df["resource"].map({"unfenced": "without a fence", "fenced": "with a fence"}))
-    panels = [
-        lines(named, "lock_delay_s", "lost", by="resource", model="model", scale=100.0, mean=True,
-              title="Pauses that lose an update", x_label="lock-delay [s]", y_label="pauses that lose an update [%]"),
-        lines(df, "lock_delay_s", "free_s", title="How long a dead holder's lock is blocked", x_label="lock-delay [s]",
-              y_label="a dead holder blocks for [s]"),
-    ]  # fmt: skip
-    table = compared(df, ["lock_delay_s", "resource", "pause_s"], columns, recommended=advised)
     longest = max(0.001, *(Drawn(each, "pause").long for each in df["pause_s"].unique()))
-    return Conclusion(answer=" ".join(told), table=table, details=[through_a_pause(longest)], panels=panels)
+    panel = lines(df, "lock_delay_s", "lost", by="resource", model="model", scale=100.0, mean=True,
+                  title="Pauses that lose an update", x_label="lock-delay [s]",
+                  y_label="pauses that lose an update [%]")  # fmt: skip
+    return Conclusion(
+        answer="Without a fence, a pause that is long enough loses an update with any lock-delay.",
+        details=[through_a_pause(longest)],
+        panels=[panel],
+    )
 
 
 sweep = Sweep(
@@ -114,6 +88,11 @@ sweep = Sweep(
     compute=measured,
     seeds=5,
     metric="lost",
+    choose=("lock_delay_s", "resource"),
+    want="allow double_holds, no lost, then free_s",
+    show=("model",),
+    shares=("lost", "model"),
+    titles={"lost": "pauses that lose an update", "model": "predicted losses", "free_s": "wait for a dead holder"},
     axes={
         "lock_delay_s": "Time for which nobody gets the lock after its holder's session has expired, from 0 to 60 s. "
         "A longer delay covers longer pauses, and blocks the others for longer after a crash.",

@@ -9,14 +9,10 @@ from __future__ import annotations
 from bench.network import Lognormal, Network
 from bench.run import run_trial
 from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
 from bench.sweep.lockless import without_a_lock
-from bench.sweep.panels import pairs
 from bench.trial import Trial
 from bench.units import nanoseconds
 from bench.workload.spec import Workload
-
-NAMES = {"sorted": "the same order", "backoff": "opposite orders and backoff", "own-first": "opposite orders"}
 
 
 def trial(order: str, renewed: bool, seed: int, keys: int = 2) -> Trial:
@@ -39,26 +35,12 @@ def measured(order: str, renewed: bool, seed: int) -> dict[str, float | None]:
     return {"updates": result.throughput_ops_s, "longest_s": result.figures["mutual-exclusion.waited_max_s"]}
 
 
-def conclude(result: SweepResult) -> Conclusion:
-    """What each order serves."""
-    df = result.complete()
-    if not len(df):
-        return Conclusion(answer="No trial was complete.")
-    df = df.assign(locks=df["renewed"].map({False: "not renewed", True: "renewed"}), order=df["order"].map(NAMES))
-    least = df.groupby(["order", "locks"], sort=False)["updates"].median().groupby("order", sort=False).min()
-    best, worst = least.idxmax(), least.idxmin()
-    against = f", against {least[best]:.1f} with {best}" * (best != worst)
-    answer = (
-        f"With {worst}, {least[worst]:.1f} of 20 updates per second were served{against}. "
-        "Acquire locks in one order everywhere, or release the first when the second is busy."
+def conclude(_: SweepResult) -> Conclusion:
+    """The two remedies, and what the same load does without a lock."""
+    return Conclusion(
+        answer="To avoid the deadlock, acquire locks in one order, or release the first when the second is busy.",
+        details=[without_a_lock(trial("sorted", False, 1, keys=1), "with both values under one key")],
     )
-    columns = {"updates per second": statistic("updates"), "longest wait for a grant": statistic("longest_s", "s")}
-    table = compared(df, ["order", "locks"], columns, recommended={"order": NAMES["sorted"]})
-    served = {f"locks {name}": df["updates"].where(df["locks"] == name) for name in df["locks"].unique()}
-    panel = pairs(df.assign(**served), "order", {name: name for name in served}, title="Two locks for one update",
-                  x_label="updates served per second, of 20 offered")  # fmt: skip
-    details = [without_a_lock(trial("sorted", False, 1, keys=1), "with both values under one key")]
-    return Conclusion(answer=answer, table=table, details=details, panels=[panel])
 
 
 sweep = Sweep(
@@ -69,6 +51,10 @@ sweep = Sweep(
     compute=measured,
     seeds=5,
     metric="updates",
+    choose=("order",),
+    want="highest updates",
+    show=("longest_s",),
+    titles={"updates": "rate of updates", "longest_s": "longest wait for a grant"},
     axes={
         "order": "With sorted, all clients acquire the two locks in the same order. With own-first, each begins with "
         "the lock of the key that it updates, which can deadlock; backoff does the same but releases the first lock "

@@ -12,28 +12,20 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from random import Random
-from typing import TYPE_CHECKING
-
-import pandas as pd
 
 from bench.durations import FromFile, names_file, read_durations
 from bench.errors import UsageError
 from bench.faults.spec import AnyFault, Crash, Pause
 from bench.network import Constant, Network
 from bench.network.latency import parse_latency, sampler
-from bench.results.answer import Comparison, Metric, shown, words
 from bench.run import run_trial
-from bench.sweep import Conclusion, Panel, Sweep, SweepResult
-from bench.sweep.comparisons import compared, share_of, statistic
+from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.lockless import through_a_pause
 from bench.sweep.panels import lines
 from bench.theory.locks import lost_in_a_pause
 from bench.trial import Result, Trial
 from bench.units import nanoseconds
 from bench.workload.spec import Call, Workload
-
-if TYPE_CHECKING:
-    from matplotlib.figure import Figure
 
 HOLDERS = 100
 """Each with a lock of its own, and one pause or crash."""
@@ -114,7 +106,6 @@ def measured(
     pauses: str, ttl_s: float, renewals: int, pauses_a_day: float, allowed_a_day: float, holders: int, seed: int
 ) -> dict[str, float | None]:
     """How often a pause costs the lock, by trial and by the formula, and how long a dead holder keeps it."""
-    del allowed_a_day
     renewal_s = ttl_s / renewals
     draw = lengths(pauses, Random(f"{seed}/{pauses}"))
     stopped = held_up(ttl_s, renewal_s, holders, seed, draw).figures
@@ -128,132 +119,31 @@ def measured(
         "lost": stopped["mutual-exclusion.together"] / holders,
         "model": model,
         "double_a_day": model * pauses_a_day,
+        "of_allowed_share": model * pauses_a_day / allowed_a_day,
         "free_s": dead.get("mutual-exclusion.orphaned_s"),
         "free_max_s": dead.get("mutual-exclusion.orphaned_max_s"),
     }
 
 
-def shortest(rows: pd.DataFrame) -> pd.Series | None:
-    """The cell with the shortest time to live that has few enough double holds; None: none has."""
-    medians = rows.groupby("ttl_s")[["double_a_day", "allowed_a_day", "free_s", "free_max_s"]].median().reset_index()
-    good = medians[medians["double_a_day"] < medians["allowed_a_day"]]
-    return None if good.empty else good.iloc[0]
-
-
-COLUMNS = {
-    "double holds": statistic("double_a_day", "/day", source="computed"),
-    "a dead holder blocks for": statistic("free_s", "s"),
-    "at most": statistic("free_max_s", "s", "max"),
-}
-UNRENEWED = "without renewal, the TTL must exceed the longest job plus the longest pause."
-
-
-def by_renewals(df: pd.DataFrame) -> Conclusion:
-    """What more frequent renewals change, for each sort of pauses and time to live."""
-    df = df.assign(setting=df["pauses"] + df["ttl_s"].map(", TTL {:g} s".format))
-    if df["pauses_a_day"].nunique() > 1:
-        df["setting"] += df["pauses_a_day"].map(", {:g} per day".format)
-    cells = df.groupby(["setting", "renewals"])["double_a_day"].mean().unstack()
-    fewest, most = cells.columns[0], cells.columns[-1]
-    saved = (1 - cells[most] / cells[fewest]).fillna(0.0).max()
-    answer = (
-        f"Renewing {most} instead of {fewest} times per TTL prevents {'up to ' * (len(cells) > 1)}"
-        f"{shown(saved, 'share')} of the double holds. Every row assumes renewal; {UNRENEWED}"
-    )
-    columns = {"pauses that cost the lock": share_of("losses", "holders"), **COLUMNS}
-    table = compared(df.assign(losses=df["lost"] * df["holders"]), ["renewals", "setting"], columns)
-    panel = lines(df, "renewals", "lost", by="setting", model="model", scale=100.0, mean=True,
-                  y_label="pauses that cost the lock [%]", title="Pauses that cost the holder its lock",
-                  x_label="renewals in a time to live")  # fmt: skip
-    return Conclusion(answer=answer, table=table, details=[through_a_pause(df["ttl_s"].max())], panels=[panel])
-
-
-def _choice(df: pd.DataFrame) -> tuple[str, Comparison]:
-    """Of one situation, every time to live; of several, the shortest that is long enough in each, or the longest."""
-    found = {name: shortest(rows) for name, rows in df.groupby("situation", sort=False)}
-    ttls = {name: cell["ttl_s"] for name, cell in found.items() if cell is not None}
-    allowed = df["allowed_a_day"].unique()
-    goal = f"fewer than {allowed[0]:g} double holds per day" if len(allowed) == 1 else "few enough double holds"
-    least, most = min(ttls.values(), default=0), max(ttls.values(), default=0)
-    if not ttls:
-        sentence = f"None of these TTLs has {goal}."
-    else:
-        span = f"{least:g} s" if least == most else f"between {least:g} and {most:g} s, as the table shows"
-        sentence = (
-            f"The shortest TTL tried with {goal} is {span}{'; in some rows none is enough' * (len(ttls) < len(found))}."
-        )
-    rate, *others = df["pauses_a_day"].unique()
-    columns = {
-        name + f" at {rate:g} pauses per day" * (name == "double holds" and not others): column
-        for name, column in COLUMNS.items()
-    }
-    if len(found) == 1:
-        return sentence, compared(df, "ttl_s", columns, recommended={"ttl_s": least}, heading="TTL")
-
-    def ttl(rows: pd.DataFrame) -> Metric:
-        if rows["situation"].iloc[0] in ttls:
-            return statistic("ttl_s", "s", source="computed")(rows)
-        return words(f"{rows['ttl_s'].iloc[0]:g} s is too short")
-
-    chosen = df[df["ttl_s"] == df["situation"].map(ttls).fillna(df["ttl_s"].max())]
-    return sentence, compared(chosen, "situation", {"TTL": ttl, **columns}, heading="pauses")
-
-
-def _double_holds(df: pd.DataFrame) -> Panel:
-    floor = df["allowed_a_day"].min() / 100
-
-    def draw() -> Figure:
-        from bench.report.plots import INK, curves, style
-
-        each = [
-            (str(name), rows.groupby("ttl_s")["double_a_day"].median().clip(lower=floor))
-            for name, rows in df.groupby("situation", sort=False)
-        ]
-        figure = curves([(name, list(rates.index), list(rates)) for name, rates in each], log_x=True, log_y=True,
-                        x_label="time to live [s]", y_label="double holds per day")  # fmt: skip
-        with style():
-            axes = figure.axes[0]
-            for allowed in df["allowed_a_day"].unique():
-                axes.axhline(allowed, color=INK, linestyle=":", linewidth=1)
-                axes.annotate(f"{allowed:g} allowed", (0, allowed), xycoords=axes.get_yaxis_transform(),
-                              xytext=(4, 3), textcoords="offset points")  # fmt: skip
-        return figure
-
-    caption = f"Computed by the formula. Rates below {floor:g} per day are drawn at that value."
-    return Panel(title="Double holds of a renewed lock", caption=caption, draw=draw)
-
-
 def conclude(result: SweepResult) -> Conclusion:
-    """The time to live for each sort of pauses, and its price."""
+    """What the choice assumes, and how well the formula behind it fits the trials."""
     df = result.complete()
-    if not len(df):
-        return Conclusion(answer="No trial was complete.")
-    if df["renewals"].nunique() > 1:
-        return by_renewals(df)
-    df = df.assign(situation=df["pauses"])
-    for axis, text in (("pauses_a_day", ", {:g} per day"), ("allowed_a_day", ", {:g} allowed")):
-        if df[axis].nunique() > 1:
-            df["situation"] += df[axis].map(text.format)
-    sentence, table = _choice(df)
-    cells = df.groupby(["pauses", "ttl_s"])[["lost", "model"]].mean()
+    cells = df.groupby("cell")[["lost", "model"]].mean()
     apart = (cells["lost"] - cells["model"]).abs().max()
-    panels = [
-        _double_holds(df),
-        lines(df, "ttl_s", "lost", by="pauses", model="model", scale=100.0, log_x=True, mean=True,
-              title="Pauses that cost the holder its lock", x_label="time to live [s]",
-              y_label="pauses that cost the lock [%]"),
-        lines(df, "ttl_s", "free_s", log_x=True, log_y=True, title="How long a dead holder keeps its lock",
-              x_label="time to live [s]", y_label="time that a dead holder blocks the lock [s]"),
-    ]  # fmt: skip
+    renewals = df["renewals"].nunique() > 1
+    axis, label = ("renewals", "renewals in a time to live") if renewals else ("ttl_s", "time to live [s]")
+    df = df.assign(line=df["pauses"] + df["ttl_s"].map(", TTL {:g} s".format) if renewals else df["pauses"])
+    panel = lines(df, axis, "lost", by="line", model="model", scale=100.0, log_x=not renewals, mean=True,
+                  title="Pauses that cost the holder its lock", x_label=label,
+                  y_label="pauses that cost the lock [%]")  # fmt: skip
     return Conclusion(
-        answer=f"{sentence} This assumes renewal, {df['renewals'].iloc[0]} times per TTL; {UNRENEWED}",
-        table=table,
+        answer="This assumes renewal; without it, the TTL must exceed the longest job plus the longest pause.",
         details=[
             "No time to live makes this impossible: where a double hold loses data, the resource has to check tokens.",
-            f"Trials and formula differ by at most {100 * apart:.1f} points in a cell.",
+            f"The double holds per day are computed. Trials and formula differ by at most {100 * apart:.1f} points.",
             through_a_pause(df["ttl_s"].max()),
         ],
-        panels=panels,
+        panels=[panel],
     )
 
 
@@ -273,6 +163,15 @@ sweep = Sweep(
     compute=measured,
     seeds=5,
     metric="lost",
+    choose=("ttl_s", "renewals"),
+    conditions=("pauses", "pauses_a_day", "allowed_a_day"),
+    want="allow double_holds, of_allowed_share <= 100%, then free_s",
+    show=("double_a_day",),
+    titles={
+        "of_allowed_share": "double holds / allowed",
+        "free_s": "wait for a dead holder",
+        "double_a_day": "double holds per day",
+    },
     axes={
         "pauses": "Lengths of the holder's pauses, as a distribution such as exponential(1s) with its mean, or "
         "lognormal(200ms, 1.5) with its median and sigma. The longest pauses decide the TTL.",

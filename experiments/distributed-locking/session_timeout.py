@@ -11,10 +11,9 @@ from random import Random
 
 from bench.durations import Drawn, FromFile
 from bench.errors import UsageError
-from bench.results.answer import counted
+from bench.results.grid import listed
 from bench.run import run_trial
 from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import Column, compared, statistic
 from bench.sweep.lockless import through_a_pause
 from bench.sweep.panels import lines
 from bench.theory.locks import lost_in_a_pause
@@ -69,56 +68,23 @@ def measured(service: str, session_s: float, pause_s: float | str, seed: int) ->
     }
 
 
-def _worst_service(column: Column) -> Column:
-    """The services are not pooled: with the same seed they have the same pauses, so they are not independent."""
-    return lambda rows: max((column(each) for _, each in rows.groupby("service")), key=lambda cell: cell.value or 0)
-
-
 def conclude(result: SweepResult) -> Conclusion:
-    """The shortest timeout that loses no session in a failover and under 1% in a pause."""
+    """What the choice assumes, and the trials beside the formula."""
     df = result.complete()
-    if not len(df):
-        return Conclusion(answer="No trial was complete.")
-    cells = df.groupby(["service", "pause_s", "session_s"])[["lost", "model", "lost_in_failover"]].mean()
-    good = (cells[["lost", "model"]].max(axis=1) < 0.01) & (cells["lost_in_failover"] == 0)
-    details = []
-    for (service, pause_s), each in good.groupby(["service", "pause_s"]):
-        own = each[each].index.get_level_values("session_s")
-        found = f"the shortest timeout that is enough is {own.min():g} s" if len(own) else "no timeout tried is enough"
-        details.append(f"With {service} and pauses of {Drawn(pause_s, 'pause').label}, {found}.")
-    everywhere = good.groupby("session_s").all()
-    enough = everywhere.index[everywhere]
-    goal = "survives every failover and 99% of the pauses" + " with every service" * (df["service"].nunique() > 1)
-    first = (
-        f"The shortest timeout tried that {goal} is {enough[0]:g} s." if len(enough) else f"No timeout tried {goal}."
-    )
-    drawn, *others = (Drawn(each, "pause") for each in df["pause_s"].unique())
-    pauses = "the lengths in the table" if others else drawn.label + " on average" * (drawn.measured is None)
-    worst = ", worst service" * (df["service"].nunique() > 1)
-    columns = {
-        f"pauses that cost the lock{worst}": _worst_service(
-            lambda rows: counted(HOLDERS * rows["lost"].sum(), HOLDERS * len(rows))
-        ),
-        "predicted": statistic("model", "share", "mean", "computed"),
-        f"sessions lost in a failover{worst}": _worst_service(statistic("lost_in_failover", "share", "mean")),
-        "a dead holder blocks for": statistic("free_s", "s", "mean"),
-    }
+    drawn = [Drawn(each, "pause") for each in df["pause_s"].unique()]
+    pauses = listed([each.label + " on average" * (each.measured is None) for each in drawn])
     named = df.assign(service=df["service"].map(NAMES))
     panels = [
-        lines(named, "session_s", column, by="service", model=model, scale=scale, log_x=True, mean=True, title=title,
-              x_label="session timeout [s]", y_label=label)
-        for column, model, scale, title, label in (
-            ("lost", "model", 100.0, "Pauses that cost the holder its lock", "pauses that cost the lock [%]"),
-            ("lost_in_failover", "", 100.0, "Sessions lost when the service's leader dies",
-             "sessions lost in a failover [%]"),
-            ("free_s", "", 1.0, "How long a dead holder keeps its lock", "a dead holder blocks for [s]"),
+        lines(named, "session_s", column, by="service", model=model, scale=100.0, log_x=True, mean=True, title=title,
+              x_label="session timeout [s]", y_label=f"{sweep.titles[column]} [%]")
+        for column, model, title in (
+            ("lost", "model", "Pauses that cost the holder its lock"),
+            ("lost_in_failover", "", "Sessions lost when the service's leader dies"),
         )
     ]  # fmt: skip
-    advised = {"session_s": enough[0]} if len(enough) else None
     return Conclusion(
-        answer=f"{first} This assumes pauses of {pauses}, and a keep-alive every third of the timeout.",
-        table=compared(df.assign(timeout_s=df["session_s"]), ["timeout_s", "pause_s"], columns, recommended=advised),
-        details=[*details, through_a_pause(df["session_s"].max())],
+        answer=f"This assumes pauses of {pauses}, and a keep-alive every third of the timeout.",
+        details=[through_a_pause(df["session_s"].max())],
         panels=panels,
     )
 
@@ -133,6 +99,15 @@ sweep = Sweep(
     compute=measured,
     seeds=5,
     metric="lost",
+    choose=("session_s",),
+    want="allow double_holds, lost <= 1%, model <= 1%, no lost_in_failover, then free_s",
+    shares=("lost", "model", "lost_in_failover"),
+    titles={
+        "lost": "pauses that cost the lock",
+        "model": "predicted losses",
+        "lost_in_failover": "sessions lost in a failover",
+        "free_s": "wait for a dead holder",
+    },
     axes={
         "service": "The simulated service: zkrecipes is ZooKeeper's lock recipe, etcdlock is etcd's lock, and chubby "
         "is Chubby's, here without a lock-delay.",

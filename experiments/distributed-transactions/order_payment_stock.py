@@ -16,20 +16,14 @@ from bench.faults.spec import Crash
 from bench.history.history import OK
 from bench.history.readers.columns import operations_of
 from bench.network import Constant, Network
-from bench.results.answer import shown
-from bench.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import ahead, alone, comparable, credited, filled
-from bench.sweep.panels import lines, pairs
-from bench.sweep.subsets import only
+from bench.sweep.findings import comparable
+from bench.sweep.panels import lines
 from bench.trial import Result, ServiceTimes, Trial
 from bench.units import nanoseconds
 from bench.workload.spec import Workload
 
 if TYPE_CHECKING:
-    import pandas as pd
-
     from bench.trial.record import RunRecord
 
 WAYS: dict[str, tuple[str, int, dict[str, Any]]] = {
@@ -99,71 +93,31 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
                 if each.function == function and DOWN_AT_S * 1e9 <= each.invoked < (DOWN_AT_S + DOWN_S - LATE_S) * 1e9
             ]
             found[f"{function}_held_up"] = mean(each.completed - each.invoked > LATE_S * 1e9 for each in begun)
+    elif spec.workload.closed:
+        found["contended_ops_s"] = found["orders_s"]
+    else:
+        found["calm_p50_s"] = found["order_p50_s"]
     return found
 
 
-def _merits(calm: pd.DataFrame, crowded: pd.DataFrame, down: pd.DataFrame) -> str:
-    """What each of these ways did best, as clauses. The outage is mentioned only if nothing else was run."""
-    seen = calm.groupby("way", sort=False)["half_seen"].max()
-    merits = [
-        (ahead(calm, "way", "order_p50_s"), "had the lowest latency"),
-        (listed(list(seen.index[seen == 0])), "never showed half an order"),
-        (ahead(crowded, "way", "orders_s", highest=True), "completed the most orders under contention"),
-    ]
-    outage = [(ahead(down, "way", "supply_held_up"), "delayed the least new stock while payments were down")]
-    return credited(merits) or credited(outage) or "none is clearly ahead in these trials"
-
-
 def conclude(result: SweepResult) -> Conclusion:
-    """What each way costs, and what it takes from others."""
-    df = comparable(result, "order_p50_s", "half_seen", "orders_s", "supply_held_up")
-    if df.empty:
-        return Conclusion(answer="No trial was complete.")
-    calm, crowded, down = (df[df["part"] == part] for part in PARTS)
-    fewest = min(crowded["keys"], default=0)
-    parts = [calm, crowded[crowded["keys"] == fewest], down]
-    database = calm["way"].nunique() > 1 and ahead(calm, "way", "order_p50_s") == "one database"
-    if database:
-        took = shown(calm[calm["way"] == "one database"]["order_p50_s"].median(), "s")
-        others = _merits(*(rows[rows["way"] != "one database"] for rows in parts))
-        answer = f"Keep the data in one database if you can: an order takes {took} there."
-        answer += f" Across services, {others}." if df["way"].nunique() > 2 else ""
-    else:
-        answer = alone(df, "way") or f"Of the designs tried, {_merits(*parts)}."
-    columns = {
-        "median latency": only(statistic("order_p50_s", "s"), part="calm"),
-        "reads that see half an order": only(statistic("half_seen", "share"), part="calm"),
-        f"orders per second on {fewest} articles": only(statistic("orders_s"), part="contention", keys=fewest),
-        "new stock delayed by a payment outage": statistic("supply_held_up", "share", "mean"),
-    }
-    table = compared(df, "way", columns, recommended={"way": "one database"} if database else None, heading="design")
-    panels = []
-    if len(crowded):
-        label = "articles that the orders are spread over"
-        style: dict[str, Any] = {"by": "way", "log_x": True, "log_y": True, "from_zero": False, "x_label": label}
-        panels += [
-            lines(crowded, "keys", "orders_s", title="Throughput of 30 clients by the number of articles",
-                  y_label="orders per second", **style),
-            lines(crowded, "keys", "order_p99_s", title="The p99 latency of these orders", y_label="p99 latency [ms]",
-                  scale=1e3, **style),
-        ]  # fmt: skip
-    if len(calm):
-        panels += [
-            pairs(calm, "way", {"median": "order_p50_s", "p99": "order_p99_s"}, scale=1e3,
-                  title="Latency of an order", x_label="latency [ms]"),
-            pairs(calm, "way", {"": "half_seen"}, scale=100.0, x_label="reads that see half of an order [%]",
-                  title="Reads that see half of an order"),
-        ]  # fmt: skip
-    if len(down):
-        held = {"orders": "order_held_up", "new stock": "supply_held_up"}
-        title = "Delayed while the payment service is down"
-        label = "requests delayed while the payment service is down [%]"
-        panels.append(pairs(down, "way", held, scale=100.0, title=title, x_label=label))
+    """How each design fares as orders compete for fewer articles."""
+    crowded = comparable(result).query("part == 'contention'")
+    label = "articles that the orders are spread over"
+    style: dict[str, Any] = {"by": "way", "log_x": True, "log_y": True, "from_zero": False, "x_label": label}
+    panels = [
+        lines(crowded, "keys", metric, title=title, y_label=y_label, scale=scale, **style)
+        for metric, title, y_label, scale in (
+            ("orders_s", "Throughput of 30 clients by the number of articles", "orders per second", 1.0),
+            ("order_p99_s", "The p99 latency of these orders", "p99 latency [ms]", 1e3),
+        )
+        if len(crowded)
+    ]
     details = [
         "Assumes 1 ms per message and 0.5 ms per sync. With one database, the outage takes the whole database down.",
         "The saga of events has no broker here. With one, see `bench sweep saga_broker`.",
     ]
-    return Conclusion(answer=answer, table=filled(table), details=details, panels=panels)
+    return Conclusion(answer="", details=details, panels=panels)
 
 
 PARTS = {"calm": (), "contention": ("keys",), "payment is down": ()}
@@ -179,6 +133,15 @@ sweep = Sweep(
     seeds=5,
     metric="order_p50_s",
     conclude=conclude,
+    choose=("way",),
+    want="calm_p50_s",
+    show=("contended_ops_s", "supply_held_up"),
+    shares=("half_seen", "supply_held_up"),
+    titles={
+        "calm_p50_s": "median latency",
+        "contended_ops_s": "orders under contention",
+        "supply_held_up": "new stock delayed by a payment outage",
+    },
     axes={
         "part": "The scenario: 200 orders per second that rarely meet (calm), 30 clients that order few articles as "
         "fast as they can (contention), or the calm load with the payment service down for 2 s (payment is down).",

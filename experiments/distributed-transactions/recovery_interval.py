@@ -9,10 +9,8 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from bench.network import Constant, Network
-from bench.results.answer import shown
 from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import alone, comparable
+from bench.sweep.findings import comparable
 from bench.sweep.panels import lines
 from bench.trial import Result, ServiceTimes, Trial
 from bench.trial.presets import commits
@@ -66,39 +64,16 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
 
 
 def conclude(result: SweepResult) -> Conclusion:
-    """What the interval costs either way."""
+    """The time in doubt beside the formula."""
     df = comparable(result, "in_doubt_s")
-    if not len(df):
-        return Conclusion(answer="No trial was complete.")
     df = df.assign(
         model=[doubt(row.loss, row.retry_s) for row in df.itertuples()],
         lost=[f"{100 * loss:g}% of messages lost" for loss in df["loss"]],
     )
-    worst = df[df["loss"] == df["loss"].max()]
-    medians = worst.groupby("retry_s")[["in_doubt_s", "sent"]].median()
-    chosen = medians.index[medians["sent"] <= 1.1 * medians["sent"].min()].min()
-    recommended = {"retry_s": chosen} if len(medians) > 1 else None
-    columns = {
-        "mean time in doubt": statistic("in_doubt_s", "s"),
-        "longest time in doubt": statistic("longest_s", "s"),
-        "messages per transaction": statistic("sent"),
-    }
-    x_label = "interval between requests for the decision [s]"
-    panels = [
-        lines(df, "retry_s", "in_doubt_s", by="lost", model="model", title="Mean time in doubt", scale=1e3, log_x=True,
-              log_y=True, from_zero=False, x_label=x_label, y_label="mean time in doubt [ms]"),
-        lines(df, "retry_s", "sent", by="lost", title="What asking costs", log_x=True, x_label=x_label,
-              y_label="messages per transaction"),
-    ]  # fmt: skip
-    return Conclusion(
-        answer=alone(df, "retry_s")
-        or f"Ask every {shown(chosen, 's')}, the shortest interval tried that adds hardly any messages. With "
-        f"{shown(df['loss'].max(), 'share')} of messages lost, a participant is then in doubt for "
-        f"{shown(medians['in_doubt_s'][chosen], 's')} on average.",
-        table=compared(worst, "retry_s", columns, recommended=recommended, heading="interval"),
-        details=["The interval is the shortest that sends at most 10% more messages than the one that sends fewest."],
-        panels=panels,
-    )
+    panel = lines(df, "retry_s", "in_doubt_s", by="lost", model="model", title="Mean time in doubt", scale=1e3,
+                  log_x=True, log_y=True, from_zero=False, x_label="interval between requests for the decision [s]",
+                  y_label="mean time in doubt [ms]")  # fmt: skip
+    return Conclusion(answer="", panels=[panel])
 
 
 sweep = Sweep(
@@ -107,9 +82,17 @@ sweep = Sweep(
     grid={"loss": [0.001, 0.01, 0.05], "retry_s": [0.003, 0.01, 0.03, 0.1, 0.3], "load_s": [5.0]},
     trial=trial,
     measure=measure,
-    seeds=2,
+    seeds=5,
     metric="in_doubt_s",
     conclude=conclude,
+    choose=("retry_s",),
+    want="sent, then in_doubt_s",
+    show=("longest_s",),
+    titles={
+        "sent": "number of messages per transaction",
+        "in_doubt_s": "mean time in doubt",
+        "longest_s": "longest time in doubt",
+    },
     axes={
         "loss": "Share of messages that the network loses, from 0 to 1. A participant that misses the decision stays "
         "in doubt.",

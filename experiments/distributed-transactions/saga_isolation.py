@@ -13,10 +13,8 @@ import numpy as np
 from bench.history.history import OK
 from bench.history.readers.columns import operations_of
 from bench.network import Constant, Network
-from bench.results.answer import shown
 from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import comparable, contenders
+from bench.sweep.findings import comparable
 from bench.sweep.panels import lines
 from bench.trial import Result, ServiceTimes, Trial
 from bench.units import nanoseconds
@@ -100,42 +98,14 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
 
 
 def conclude(result: SweepResult) -> Conclusion:
-    """What each guard prevents, and its price, at the highest rate."""
-    df = comparable(result, "order_p50_s")
-    if not len(df):
-        return Conclusion(answer="No trial was complete.")
-    top = df[df["rate"] == df["rate"].max()]
-    lost = top.groupby("guard")["lost"].mean()
-    safe = top[top["guard"].isin(lost.index[lost == 0]) & (top["guard"] != "none")]
-    fastest = contenders(safe, "guard", "order_p99_s")
-    chosen = fastest.winner if len(lost) > 1 else None
-    said = []
-    if fastest.values and len(lost) > 1:
-        advice = f'Choose "{chosen}": of the countermeasures that lost no update, it has the lowest p99 latency.'
-        said.append(fastest.claim(advice, "the lowest p99 latency without a lost update", '"{}"'.format))
-    worst = "without a countermeasure" if lost.idxmax() == "none" else f'with "{lost.idxmax()}"'
-    loses = f"{shown(lost.max(), 'share')} of updates were lost {worst}" if lost.max() else "no update was lost"
-    said.append(f"At {df['rate'].max():g} operations per second, {loses}.")
-    columns = {
-        "updates lost": statistic("lost", "share", "mean"),
-        "orders refused needlessly": statistic("needless", "share", "mean"),
-        "median latency": statistic("order_p50_s", "s"),
-        "p99 latency": statistic("order_p99_s", "s"),
-    }
+    """The lost updates beside the formula."""
+    df = comparable(result)
     df = df.assign(model=(df["rate"] * (1 - REFUSALS)).map(predicted_lost).where(df["guard"] == "none"))
-    style: dict[str, Any] = {"by": "guard", "x_label": "operations per second", "log_x": True}
     return Conclusion(
-        answer=" ".join(said),
-        table=compared(top, "guard", columns, recommended={"guard": chosen}, heading="countermeasure"),
+        answer="",
         details=["A refusal is needless if the missing pieces were held by an order that was later compensated."],
-        panels=[
-            lines(df, "rate", "lost", model="model", scale=100.0, mean=True, title="Lost updates",
-                  y_label="updates that are lost [%]", **style),
-            lines(df, "rate", "needless", scale=100.0, mean=True, title="Orders refused for pieces that came back",
-                  y_label="orders refused needlessly [%]", **style),
-            lines(df, "rate", "order_p50_s", scale=1e3, title="Latency of an order",
-                  y_label="median latency of an order [ms]", **style),
-        ],
+        panels=[lines(df, "rate", "lost", by="guard", model="model", scale=100.0, mean=True, log_x=True,
+                      title="Lost updates", x_label="operations per second", y_label="updates that are lost [%]")],
     )  # fmt: skip
 
 
@@ -150,6 +120,16 @@ sweep = Sweep(
     seeds=5,
     metric="order_p50_s",
     conclude=conclude,
+    choose=("guard",),
+    want="allow partial_reads, no lost, then order_p99_s",
+    show=("order_p50_s", "needless"),
+    shares=("lost", "needless"),
+    titles={
+        "lost": "updates lost",
+        "needless": "orders refused needlessly",
+        "order_p50_s": "median latency",
+        "order_p99_s": "p99 latency",
+    },
     axes={
         "guard": "The countermeasure: write back the balance that was read (none), read it again before writing "
         "(reread), mark the account until the order ends (semantic lock), or add to the balance instead of writing it "

@@ -14,10 +14,9 @@ from msgspec.structs import replace
 
 from bench.faults.spec import Crash, SendOmission
 from bench.network import Constant, Network
-from bench.results.answer import Comparison, shown
-from bench.results.grid import listed
+from bench.results.answer import Comparison
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
-from bench.sweep.comparisons import compared, share_of, statistic
+from bench.sweep.comparisons import compared, statistic
 from bench.sweep.panels import lines, pairs, tables
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
@@ -104,47 +103,22 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     return {name: result.figures[f"effects.{figure}"] / requests for name, figure in names.items()}
 
 
-def _patterns(df: pd.DataFrame) -> Conclusion:
-    each = df.groupby("pattern", sort=False)[["lost", "duplicated"]].mean()
-    right = [str(name) for name, row in each.iterrows() if not row.any()]
-    columns = {
-        "requests lost": share_of("effects.lost", "effects.requests"),
-        "applied twice": share_of("effects.duplicated", "effects.requests"),
-        "duplicates received per trial": statistic("effects.duplicates", how="mean"),
-        "discarded": statistic("effects.swallowed", how="mean"),
-    }
-    advised = {"pattern": "request id"} if "request id" in right else None
-    answer = f"No request was lost or applied twice with these patterns: {listed(right)}."
-    return Conclusion(
-        answer=answer if right else "Every pattern tried lost some requests or applied some twice.",
-        table=compared(df, ["pattern", "loss", "runtime"], columns, recommended=advised),
-        panels=[pairs(df, "pattern", {"lost": "lost", "duplicated": "duplicated"}, scale=100.0,
-                      title="Lost and duplicated, by pattern", x_label="requests lost or duplicated [%]")],
-    )  # fmt: skip
+def _patterns(df: pd.DataFrame) -> Panel:
+    return pairs(df, "pattern", {"lost": "lost", "duplicated": "duplicated"}, scale=100.0,
+                 title="Lost and duplicated, by pattern", x_label="requests lost or duplicated [%]")  # fmt: skip
 
 
-def _retries(df: pd.DataFrame) -> Conclusion:
+def _retries(df: pd.DataFrame) -> tuple[Comparison, Panel]:
     df = df.assign(model=(1 - (1 - df["loss"]) ** 2) ** df["tries"])
-    worst = df["loss"].max()
-    unknown = df[df["loss"] == worst].groupby("tries")["unknown"].mean()
-    told = [
-        f"With {worst:.0%} of the messages lost, the client did not know the outcome of {shown(share, 'share')} of its "
-        f"requests after {tries:g} {'try' if tries == 1 else 'tries'}."
-        for tries, share in unknown.items()
-    ]
     columns = {
         "outcome unknown": statistic("unknown", "share", "mean"),
         "predicted": statistic("model", "share", source="computed"),
         "unknown, and took effect": statistic("unknown_done", "share", "mean"),
     }
-    return Conclusion(
-        answer=told[-1],
-        table=compared(df, ["tries", "loss"], columns),
-        details=told[:-1],
-        panels=[lines(df, "tries", "unknown", by="loss", model="model", scale=100.0, mean=True, log_x=True,
-                      title="Requests whose client gives up", x_label="tries before the client gives up",
-                      y_label="requests with an unknown outcome [%]")],
-    )  # fmt: skip
+    panel = lines(df, "tries", "unknown", by="loss", model="model", scale=100.0, mean=True, log_x=True,
+                  title="Requests whose client gives up", x_label="tries before the client gives up",
+                  y_label="requests with an unknown outcome [%]")  # fmt: skip
+    return compared(df, ["tries", "loss"], columns), panel
 
 
 def _by_window(df: pd.DataFrame, by: list[str]) -> Comparison:
@@ -162,55 +136,35 @@ def _duplicates(df: pd.DataFrame, condition: str, caption: str = "") -> Panel:
                   caption=caption, x_label="length of the outage", y_label="ids are kept for")  # fmt: skip
 
 
-def _window(df: pd.DataFrame) -> Conclusion:
-    worst = df.groupby(["outage_s", "window_s"], as_index=False)[["duplicated"]].max()
-    told = []
-    for outage_s, rows in worst.groupby("outage_s"):
-        held = rows[rows["duplicated"] == 0]["window_s"]
-        told.append(
-            f"If no retry is lost, the shortest of these windows that held with every backoff is {held.min():,g} s "
-            f"for an outage of {outage_s:,g} s."
-            if len(held)
-            else f"None of these windows held with every backoff through an outage of {outage_s:,g} s."
+def conclude(result: SweepResult) -> Conclusion:
+    """The window that follows from the retries, and a plot of each part. Without patterns, one part has a table."""
+    df = result.complete("duplicated")
+    patterns, retries, window, lossy_window = (df[df["part"] == part] for part in PARTS)
+    span_s = CAPPED.span_s
+    comparisons, panels = [], [_patterns(patterns)] if len(patterns) else []
+    if len(lossy_window):
+        caption = f"An outage beyond {span_s:g} s duplicates nothing, but leaves outcomes unknown."
+        comparisons.append(_by_window(lossy_window, ["outage_s", "loss"]))
+        panels.append(_duplicates(lossy_window, "with lost messages", caption))
+    if len(window):
+        comparisons.append(_by_window(window, ["outage_s", "backoff_max_s"]))
+        panels += [_duplicates(rows, f"backoff capped at {cap:,g} s") for cap, rows in window.groupby("backoff_max_s")]
+    if len(retries):
+        table, panel = _retries(retries)
+        comparisons.append(table)
+        panels.append(panel)
+    if len(retries) == len(df):
+        answer = "With a loss of p, the outcome of (1 - (1 - p)^2)^n of the requests is unknown after n tries."
+    else:
+        answer = (
+            f"Keep each id for a window of at least {span_s + MARGIN_S:g} s, assuming that the client's last try "
+            f"comes within {span_s:g} s of its first."
         )
     return Conclusion(
-        answer=told[-1],
-        table=_by_window(df, ["outage_s", "backoff_max_s"]),
-        details=[*told[:-1], RULE],
-        panels=[_duplicates(rows, f"backoff capped at {cap:,g} s") for cap, rows in df.groupby("backoff_max_s")],
-    )
-
-
-def _lossy_window(df: pd.DataFrame) -> Conclusion:
-    worst = df.groupby(["window_s", "outage_s"])["duplicated"].mean().groupby("window_s").max()
-    told = [
-        f"With lost messages and a window of {window_s:,g} s, the worst outage duplicated {share:.1%} of the requests."
-        for window_s, share in worst.items()
-    ]
-    span_s = CAPPED.span_s
-    caption = f"An outage beyond {span_s:g} s duplicates nothing, but leaves outcomes unknown."
-    return Conclusion(
-        answer=f"Keep each id for a window of at least {span_s + MARGIN_S:g} s, assuming that the client's last try "
-        f"comes within {span_s:g} s of its first.",
-        table=_by_window(df, ["outage_s", "loss"]),
-        details=[*told, RULE],
-        panels=[_duplicates(df, "with lost messages", caption)],
-    )
-
-
-def conclude(result: SweepResult) -> Conclusion:
-    """The sentences of the two parts that matter most, and the table of the first; the rest are details."""
-    df = result.complete("duplicated")
-    if not len(df):
-        return Conclusion(answer="No trial was complete.")
-    of = {"patterns": _patterns, "lossy-window": _lossy_window, "window": _window, "retries": _retries}
-    parts = [make(rows) for part, make in of.items() if len(rows := df[df["part"] == part])]
-    details = [each for at, part in enumerate(parts) for each in (*part.details, *[part.answer] * (at >= 2))]
-    return Conclusion(
-        answer=" ".join(part.answer for part in parts[:2]),
-        table=parts[0].table,
-        details=list(dict.fromkeys(details)),
-        panels=[each for part in parts for each in part.panels],
+        answer=answer,
+        table=None if len(patterns) else comparisons[0],
+        details=[RULE],
+        panels=panels,
     )
 
 
@@ -239,6 +193,10 @@ sweep = Sweep(
     measure=measure,
     seeds=5,
     metric="duplicated",
+    choose=("pattern",),
+    want="allow lost_effects, allow duplicated_effects, no lost, no duplicated, then p50",
+    shares=("lost", "duplicated", "unknown"),
+    titles={"lost": "requests lost", "duplicated": "applied twice", "unknown": "requests with an unknown outcome"},
     axes={
         "part": "The experiment: patterns compares ways to send a request, retries varies the number of tries, window "
         "has an outage without lost retries, and lossy-window has the same outage with lost messages.",

@@ -8,10 +8,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from bench.durations import FromFile
-from bench.results.answer import shown
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.panels import lines
+from bench.sweep import Sweep
 from bench.trial import Result, Trial
 from bench.units import nanoseconds
 from bench.workload.spec import Workload
@@ -43,35 +40,6 @@ def measure(result: Result, record: RunRecord) -> dict[str, float]:
     }
 
 
-def conclude(result: SweepResult) -> Conclusion:
-    """The worst of each query."""
-    df = result.complete("skipped")
-    if not len(df):
-        return Conclusion(answer="No trial was complete.")
-    worst = df.groupby("reads")[["skipped", "reordered"]].max()
-    right = list(worst.index[~worst.any(axis=1)])
-    harms = [
-        f"{' or '.join(worst.index[shares > 0])} {harm} up to {shown(shares.max(), 'share')} of the events"
-        for harm, shares in worst.items()
-        if shares.any()
-    ]
-    answers = [f"Reading by {' or '.join(right)} skipped no event and kept their order in these trials."] * bool(right)
-    answers += [f"Reading by {', and by '.join(harms)}."] * bool(harms)
-    columns = {
-        "events skipped, at worst": statistic("skipped", "share", "max"),
-        "out of order, at worst": statistic("reordered", "share", "max"),
-        "orders": statistic("orders", how="sum"),
-    }
-    advised = {"reads": "pending"} if "pending" in right else None
-    table = compared(df, "reads", columns, recommended=advised, heading="query")
-    panels = [
-        lines(df, "poll_s", metric, by="reads", title=title, x_label="poll interval [s]",
-              y_label=f"{title.lower()} [%]", scale=100.0, log_x=True)
-        for metric, title in (("skipped", "Events that never arrive"), ("reordered", "Events out of order"))
-    ]  # fmt: skip
-    return Conclusion(answer=" ".join(answers), table=table, panels=panels)
-
-
 sweep = Sweep(
     name="outbox-queries",
     question="Which query of an outbox skips no event and keeps their order, on a real PostgreSQL?",
@@ -86,9 +54,13 @@ sweep = Sweep(
     trial=trial,
     measure=measure,
     seeds=0,
-    live=1,
+    live=3,
     metric="skipped",
     files={"transaction_s": FromFile("job", "mean")},
+    choose=("reads",),
+    want="no skipped, no reordered",
+    shares=("skipped", "reordered"),
+    titles={"skipped": "events skipped", "reordered": "events out of order"},
     axes={
         "reads": "The relay's query: cursor reads ids above the last one published, xmin reads only transactions "
         "older than every open one, and pending reads every row that is not yet published.",
@@ -99,7 +71,6 @@ sweep = Sweep(
         "commit out of the order of their ids.",
         "duration_s": "Time for which the clients place orders in each trial.",
     },
-    conclude=conclude,
 )
 
 if __name__ == "__main__":

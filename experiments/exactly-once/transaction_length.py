@@ -17,9 +17,7 @@ from bench.errors import UsageError
 from bench.history import OK
 from bench.history.readers.columns import operations_of
 from bench.network import Constant, Network
-from bench.results.answer import shown
 from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
 from bench.sweep.panels import lines
 from bench.trial import Result, Trial
 from bench.units import nanoseconds
@@ -75,49 +73,31 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     load = [each for each in operations_of(record.history) if each.invoked < result.spec.duration]
     done = [each for each in load if each.function == "transact" and each.outcome == OK]
     if len(done) < 2:
-        return dict.fromkeys(("records_per_second", "commit_interval_s", "visible_s"))
+        return dict.fromkeys(("records_per_second", "of_limit_share", "commit_interval_s", "visible_s"))
     interval_s = float(np.diff(sorted(each.completed for each in done)).mean()) / 1e9
+    rate = len(done[0].result) / interval_s
+    limit = BATCH * IN_FLIGHT / (HOPS * result.spec.params["backoff_s"])  # the backoff is one delay
     return {
-        "records_per_second": len(done[0].result) / interval_s,
+        "records_per_second": rate,
+        "of_limit_share": rate / limit,
         "commit_interval_s": interval_s,
         "visible_s": offsets.check(load).figures.get("visible_s"),  # without the records of the liveness phase
     }
 
 
 def conclude(result: SweepResult) -> Conclusion:
-    """The shortest transaction with four fifths of the best throughput, and its price."""
-    df = result.complete("records_per_second").dropna(subset="records_per_second")
-    if not len(df):
-        return Conclusion(answer="No trial was complete.")
-    rate = df.groupby("cell")["records_per_second"].transform("median")
-    fast = df["records"].where(rate >= 0.8 * rate.groupby(df["delay_s"]).transform("max"))
+    """The throughput beside the formula."""
+    df = result.complete("records_per_second")
     df = df.assign(
         model=[row.records / cycle_s(row.records, row.delay_s) for row in df.itertuples()],
         delay=[f"{1000 * each:g} ms one way" for each in df["delay_s"]],
-        chosen=df["records"] == fast.groupby(df["delay_s"]).transform("min"),
     )
-    chosen = df[df["chosen"]]
-    least, most = chosen["records"].min(), chosen["records"].max()
-    records = f"{least:,}" if least == most else f"{least:,} to {most:,}, depending on the delay"
-    answer = (
-        f"The fewest records per transaction that reach 80% of the best throughput are {records}. Another producer's "
-        f"records then become visible after up to {shown(chosen.groupby('cell')['visible_s'].median().max(), 's')}."
-    )
-    columns = {
-        "commit every": statistic("commit_interval_s", "s"),
-        "records per second": statistic("records_per_second"),
-        "predicted rate": statistic("model", source="computed"),
-        "another producer is visible after": statistic("visible_s", "s"),
-    }
-    by_delay = df.sort_values("delay_s", kind="stable")
-    table = compared(by_delay, ["records", "delay", "runtime"], columns, recommended={"chosen": True})
-    panels = [
-        lines(df, "records", "records_per_second", by="delay", model="model", title="Throughput of the producer",
-              x_label="records per transaction", y_label="committed records per second", log_x=True),
-        lines(df, "records", "visible_s", by="delay", title="Latency of another producer's records", scale=1000.0,
-              x_label="records per transaction", y_label="until read_committed sees them [ms]", log_x=True),
-    ]  # fmt: skip
-    return Conclusion(answer=answer, table=table, panels=panels)
+    return Conclusion(
+        answer=f"The producer's limit is {IN_FLIGHT} batches of {BATCH} records per replicated request.",
+        panels=[lines(df, "records", "records_per_second", by="delay", model="model", log_x=True,
+                      title="Throughput of the producer", x_label="records per transaction",
+                      y_label="committed records per second")],
+    )  # fmt: skip
 
 
 sweep = Sweep(
@@ -128,6 +108,14 @@ sweep = Sweep(
     measure=measure,
     seeds=5,
     metric="visible_s",
+    choose=("records",),
+    want="of_limit_share >= 70%, then visible_s",
+    show=("commit_interval_s",),
+    titles={
+        "of_limit_share": "throughput / the producer's limit",
+        "visible_s": "delay of another producer's records",
+        "commit_interval_s": "time between commits",
+    },
     axes={
         "records": "Number of records in each transaction, from 1 to 100,000. More records raise the throughput, and "
         "delay other producers' records for a read_committed consumer.",

@@ -7,14 +7,11 @@ lengths of your own jobs (``docs/measurements.md``).
 
 from __future__ import annotations
 
-import pandas as pd
-
 from bench.durations import Drawn, FromFile
 from bench.faults.spec import Crash
 from bench.network import Constant, Network
 from bench.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, share_of, statistic
 from bench.sweep.panels import lines
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
@@ -66,51 +63,19 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
 
 
 def conclude(result: SweepResult) -> Conclusion:
-    """The shortest timeout at which no job ran twice, and both costs of each timeout."""
-    df = result.complete("duplicated", "redelivered_s")
-    if not len(df):
-        return Conclusion(answer="No trial was complete.")
-    longer = [Drawn(job, "job").beyond(timeout) for job, timeout in zip(df["job_s"], df["visibility_s"], strict=True)]
-    df = df.assign(model=(df["worker"] == "silent") * pd.Series(longer, df.index))
-    told, failing, advised = [], [], None
-    for worker, rows in df.groupby("worker"):  # heartbeats first
-        shares = rows.groupby(["visibility_s", "job_s"])["duplicated"].mean().groupby("visibility_s").max()
-        how, once = "with heartbeats" if worker == "heartbeats" else "without heartbeats", shares.index[shares == 0]
-        if len(once):
-            told.append(f"{once[0]:g} s {how}")
-            advised = advised or {"worker": worker, "visibility_s": once[0]}
-        else:
-            failing.append(how)
-    found = f"The shortest timeout tried at which no job ran twice is {listed(told)}"
-    if failing:
-        found = (f"{found}; {failing[0]}, jobs" if told else "Jobs") + " ran twice at every timeout tried"
+    """What the choice assumes, and the jobs that ran twice beside the formula."""
     lengths, panels = [], []
-    for job_s, jobs in df.groupby("job_s"):
+    for job_s, jobs in result.complete().groupby("job_s"):
         drawn = Drawn(job_s, "job")
         lengths.append(drawn.label + " on average" * (drawn.measured is None))
-        panels += [
-            lines(jobs, "visibility_s", "duplicated", by="worker", model="model", scale=100.0, mean=True,
-                  title=f"Jobs of {drawn.label} that ran more than once", x_label="visibility timeout [s]",
-                  y_label="jobs that run more than once [%]"),
-            lines(jobs, "visibility_s", "redelivered_s", by="worker", x_label="visibility timeout [s]",
-                  title="From a worker's crash until all its jobs run again", y_label="wait after a crash [s]"),
-        ]  # fmt: skip
-    columns = {
-        "jobs that ran more than once": share_of("effects.duplicated", "effects.requests"),
-        "predicted": statistic("model", "share", source="computed"),
-        "a crashed worker's jobs wait": statistic("redelivered_s", "s"),
-    }
-    return Conclusion(
-        answer=f"{found}. This assumes jobs of "
-        f"{lengths[0] if len(lengths) == 1 else 'the lengths in the table'} that start as soon as they are received.",
-        table=compared(
-            df.assign(timeout_s=df["visibility_s"]),
-            ["timeout_s", "worker", "job_s", "runtime"],
-            columns,
-            recommended=advised,
-        ),
-        panels=panels,
-    )
+        model = (jobs["worker"] == "silent") * jobs["visibility_s"].map(drawn.beyond)
+        panels.append(
+            lines(jobs.assign(model=model), "visibility_s", "duplicated", by="worker", model="model", scale=100.0,
+                  mean=True, title=f"Jobs of {drawn.label} that ran more than once", x_label="visibility timeout [s]",
+                  y_label="jobs that run more than once [%]")
+        )  # fmt: skip
+    answer = f"This assumes jobs of {listed(lengths)} that start as soon as they are received."
+    return Conclusion(answer=answer, panels=panels)
 
 
 sweep = Sweep(
@@ -123,6 +88,10 @@ sweep = Sweep(
     measure=measure,
     seeds=6,
     metric="duplicated",
+    choose=("visibility_s", "worker"),
+    want="allow duplicated_effects, no duplicated, then redelivered_s",
+    shares=("duplicated",),
+    titles={"duplicated": "jobs that ran more than once", "redelivered_s": "wait for a crashed worker's jobs"},
     axes={
         "visibility_s": "Time for which the queue hides a job that a worker has received. A job that takes longer "
         "runs again, and the jobs of a crashed worker wait this long.",

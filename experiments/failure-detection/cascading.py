@@ -13,26 +13,19 @@ from argparse import ArgumentParser, ArgumentTypeError
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from bench.cli.arguments import real
 from bench.errors import EXIT_USAGE, UsageError
 from bench.network import Constant, Network
-from bench.results.answer import Comparison, Metric, number, words
 from bench.runtime.sim.world import World
 from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import contenders
 from bench.sweep.panels import lines, tables, unfolded
-from bench.sweep.subsets import only
 from bench.trial import ServiceTimes
 from protocols.membership.heartbeat import DetectorConfig
 from protocols.membership.swim import SwimConfig
 from protocols.membership.takeover import Router, RouterConfig, Sidecar, SidecarConfig, Worker, WorkerConfig
 from protocols.node import SECOND
-
-if TYPE_CHECKING:
-    import pandas as pd
 
 WORKERS = 8
 NAMES = tuple(f"n{number + 1}" for number in range(WORKERS))
@@ -170,61 +163,14 @@ def _deemed(world: World) -> list[tuple[int, bool]]:
 # --- what follows ----------------------------------------------------------------------------------------------------
 
 
-def thresholds(df: pd.DataFrame) -> dict[str, float | None]:
-    """The lowest load at which at least half of the trials took over twice what the crash asked for."""
-    found: dict[str, float | None] = {}
-    for detector, rows in df.groupby("detector", sort=False):
-        shares = (rows["work"] >= 2).groupby(rows["load"]).mean()
-        found[str(detector)] = min(shares.index[shares >= 0.5], default=None)
-    return found
-
-
-def advice(df: pd.DataFrame, load: float) -> tuple[str, Comparison]:
-    """The quickest detector that never cascades and the one that cascades first; the table compares all at ``load``."""
-    limits = thresholds(df)
-    cascading = {detector: limit for detector, limit in limits.items() if limit is not None}
-    quickest = contenders(df[~df["detector"].isin(list(cascading))], "detector", "noticed_s", how="mean")
-    best = quickest.winner
-    if not quickest.values:
-        answer = "No detector both noticed the crash and avoided a cascade at every load."
-    else:
-        merit = f"the quickest detector that did not cascade at loads up to {df['load'].max():.0%}"
-        answer = quickest.claim(f"Choose '{best}', {merit}.", merit, repr)
-    if cascading:
-        first = min(cascading, key=cascading.__getitem__)
-        answer += f" With '{first}', one crash makes the cluster suspect itself from a load of {cascading[first]:.0%}."
-
-    def begins(rows: pd.DataFrame) -> Metric:
-        limit = limits[rows["detector"].iloc[0]]
-        return words("no cascade") if limit is None else number(limit, "share", "simulated")
-
-    columns = {
-        "cascades from a load of": begins,
-        f"shard takeovers per needed one, at {load:.0%} load": only(statistic("work", how="mean"), load=load),
-        f"requests answered, at {load:.0%} load": only(statistic("answered", "share", "mean"), load=load),
-        "crash noticed after": only(statistic("noticed_s", "s", "mean"), load=load),
-    }
-    return answer, compared(df, "detector", columns, recommended={"detector": best})
-
-
 def conclude(result: SweepResult, shown: float = SHOWN) -> Conclusion:
-    """From which load on each detector lets suspicions breed; ``shown``: the load that is told more of."""
-    df = result.complete("noticed_s")
-    answer, table = advice(df, shown if shown in set(df["load"]) else df["load"].max())
+    """The work that a crash causes, and the wrong suspicions over time at the load that is ``shown``."""
+    df = result.complete()
     chosen = df[df["load"] == shown]
-    details = [
-        f"{detector}: {struck:.1f} live workers were suspected at a load of {shown:.0%}."
-        for detector, struck in chosen.groupby("detector", sort=False)["struck"].mean().items()
-    ]
-    df = df.assign(percent=100 * df["load"], share=[f"{100 * load:g}%" for load in df["load"]])
-    load_label = "CPU load before the crash"
-    over_load = {"by": "detector", "mean": True, "x_label": f"{load_label} [%]"}
+    df = df.assign(share=[f"{100 * load:g}%" for load in df["load"]])
     needless = {"needless shard takeovers per needed one": lambda rows: max(0.0, rows["work"].mean() - 1)}
-    panels = [
-        tables(df, "detector", "share", needless, title="Work that one crash causes", x_label=load_label, harm=True),
-        lines(df, "percent", "answered", title="Requests that are answered", from_zero=False, scale=100, **over_load,
-              y_label="requests answered after the crash [%]"),
-    ]  # fmt: skip
+    label = "CPU load before the crash"
+    panels = [tables(df, "detector", "share", needless, title="Work that one crash causes", x_label=label, harm=True)]
     if len(chosen):
         names = [str(second) for second in range(1, 1 + round(END_S)) if f"wrong.{second}" in df]
         long = unfolded(chosen, ["wrong"], "second", names)
@@ -233,7 +179,7 @@ def conclude(result: SweepResult, shown: float = SHOWN) -> Conclusion:
                   title=f"Suspicions of live workers, at a load of {shown:.0%}", y_label="wrong suspicions at a time",
                   x_label=f"time [s], crash at {CRASH_S:g} s")
         )  # fmt: skip
-    return Conclusion(answer=answer, table=table, details=details, panels=panels)
+    return Conclusion(answer="", panels=panels)
 
 
 def known(detector: str, load: float) -> bool:
@@ -253,6 +199,14 @@ sweep = Sweep(
     seeds=5,
     metric="work",
     conclude=conclude,
+    choose=("detector",),
+    want="work <= 2, then noticed_s",
+    show=("struck",),
+    titles={
+        "work": "shard takeovers per needed one",
+        "noticed_s": "time to notice the crash",
+        "struck": "live workers suspected",
+    },
     axes={
         "detector": "The failure detector: heartbeats with a fixed timeout, Chen's estimate plus a margin, Akka's "
         "phi, or SWIM without and with Lifeguard. The last two use the fixed 0.3 s, and either rebuild shards in "

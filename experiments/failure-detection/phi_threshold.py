@@ -13,9 +13,7 @@ from typing import TYPE_CHECKING
 
 from bench.faults.spec import Crash
 from bench.network import Exponential, Lognormal, Mixture, Network
-from bench.results.answer import Choice, Comparison, Metric, Source, number, rate, words
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
-from bench.sweep.findings import contenders
 from bench.sweep.subsets import one_world
 from bench.trial import Trial
 from bench.units import nanoseconds
@@ -39,7 +37,7 @@ NETWORKS = {
 NAMES = {"phi-normal": "normal", "phi-akka": "Akka", "phi-exponential": "exponential"}
 SHAPES = tuple(NAMES)
 FEW = 8
-"""Up to this many settings all get a row in the table and a label in the plot."""
+"""Up to this many settings all get a label in the plot."""
 
 
 def trial(network: str, detector: str, window: int, threshold: float) -> Trial:
@@ -112,87 +110,26 @@ def front(found: pd.DataFrame) -> pd.DataFrame:
 
 
 def conclude(result: SweepResult) -> Conclusion:
-    """The front of each network, and what 8 and 12 come to."""
-    df = result.frame()
-    found = points(df) if len(df) else None
-    if found is None or found.empty:
-        return Conclusion(answer="No complete trial: nothing is known.")
-    simulated = one_world(found)
-    details = []
-    for network in [name for name in NETWORKS if name in set(simulated["network"])]:
-        here = simulated[simulated["network"] == network]
-        quiet = here[here["mistakes"] == 0]
-        if len(quiet):
-            best = quiet.sort_values("detection_s").iloc[0]
-            details.append(
-                f"{network.capitalize()}: the quickest setting without a mistake is {name_of(best)}, with "
-                f"{best['detection_s'] * 1e3:.0f} ms (at most {best['at_most_h']:.2g} mistakes per hour and pair, from "
-                f"{best['pair_hours']:.1f} h)."
-            )
-        else:
-            details.append(f"{network.capitalize()}: every setting made mistakes.")
+    """What the trials can rule out, the front of each network, and what 8 and 12 come to."""
+    found = points(result.frame())
+    world, details = one_world(found), []
+    networks = [name for name in NETWORKS if name in set(world["network"])]
+    for network in networks:
+        here = world[world["network"] == network]
         kept = ", ".join(
             f"{name_of(row)}: {row['detection_s'] * 1e3:.0f} ms, {row['mistakes_h']:.3g}/h"
             for _, row in front(here).iterrows()
         )
         details.append(f"{network.capitalize()}, front (detection, mistakes per hour and pair): {kept}.")
         details += meanings(network, here)
-    answer, table = advice(simulated, one_world(df))
+    unseen_h = rate_bound(0, 3600 * world["pair_hours"].min()) * 3600
     return Conclusion(
-        answer=answer,
-        table=table,
+        answer="This assumes that no process pauses. Where the trials saw no mistake, they only rule out more than "
+        f"{unseen_h:,.1f} per hour and pair of servers.",
         details=details,
-        panels=[panel(found, [name for name in NETWORKS if name in set(found["network"])])],
+        panels=[panel(found, networks)],
         invitation="slow or dead? bench run heartbeat --param detector=phi-akka --fault 'pause n2 at 2s for 1s'",
     )
-
-
-def _form(detector: str, threshold: float) -> str:
-    return f"the {NAMES.get(detector, detector)} form with threshold {threshold:g}"
-
-
-def advice(found: pd.DataFrame, trials: pd.DataFrame) -> tuple[str, Comparison]:
-    """The quickest of the settings with the fewest mistakes on all networks, beside the common thresholds 8 and 12."""
-    axes, networks = ["detector", "threshold", "window"], [name for name in NETWORKS if name in set(found["network"])]
-    settings = found.groupby(axes).agg(
-        mistakes=("mistakes", "sum"), detection_s=("detection_s", "max"), at_most_h=("at_most_h", "max"),
-        networks=("network", "size"),
-    )  # fmt: skip
-    settings = settings.sort_values(["networks", "mistakes", "detection_s"], ascending=[False, True, True])
-    best, longest = settings.index[0], found["window"].max()
-    first = settings.iloc[0]
-    equal = settings.index[(settings["networks"] == first["networks"]) & (settings["mistakes"] == first["mistakes"])]
-    rivals = trials[trials.set_index(axes).index.isin(equal)]
-    forms = [_form(row.detector, row.threshold) for row in rivals.itertuples()]
-    quickest = contenders(rivals.assign(form=forms), "form", "detection_s", how="max")
-    name = _form(*best[:2])
-    common = [each for each in sorted(settings.index) if each[1] in (8.0, 12.0) and each[2] == longest]
-    others = sorted(settings.index) if len(settings) <= FEW else common or settings.index[:FEW]
-    source: Source = "simulated" if (found["runtime"] == "sim").all() else "measured"
-    cells = found.set_index([*axes, "network"])
-
-    def mistakes(*cell: object) -> Metric:
-        if cell not in cells.index:
-            return words("-")
-        return rate(cells.loc[cell, "mistakes"], cells.loc[cell, "pair_hours"], "/hour", source)
-
-    rows = [
-        Choice(
-            f"{NAMES.get(each[0], each[0])}, threshold {each[1]:g}, window {each[2]}",
-            (number(settings.loc[each, "detection_s"], "s", source), *(mistakes(*each, name) for name in networks)),
-            recommended=each == best and quickest.winner == name,
-        )
-        for each in dict.fromkeys([best, *others])
-    ]
-    table = Comparison(("crash noticed after", *(f"mistakes per pair, {name}" for name in networks)), tuple(rows))
-    if first["mistakes"]:
-        return f"Every setting suspected servers that were up; {name} did so {int(first['mistakes']):,} times.", table
-    merit = "the quickest setting without a wrong suspicion on any network tried"
-    return quickest.claim(f"Choose {quickest.winner}, {merit}.", merit) + (
-        " This assumes that no "
-        f"process pauses, and the trials only rule out more than {first['at_most_h']:.2g} mistakes per hour and pair "
-        "of servers."
-    ), table
 
 
 def meanings(network: str, here: pd.DataFrame) -> Iterable[str]:
@@ -286,6 +223,8 @@ sweep = Sweep(
     seeds=5,
     metric="detection_s",
     conclude=conclude,
+    choose=("detector", "window", "threshold"),
+    want="no mistakes, then detection_s",
     axes={
         "network": "The network between the servers: steady is a local one with delays of 1 ms, jittery has "
         "exponential delays of 20 ms and loses 0.4% of the messages, and bursty delays one message in fifty by 150 ms "

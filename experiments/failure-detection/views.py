@@ -14,15 +14,9 @@ import numpy as np
 from bench.faults.spec import AnyFault, Crash, Partition, Pause, SlowLink
 from bench.history import OK
 from bench.network import Constant, Lognormal, Network
-from bench.results.answer import shown
-from bench.results.grid import listed
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, share_of, statistic
-from bench.sweep.findings import contenders, filled
-from bench.sweep.panels import tables
-from bench.sweep.subsets import one_world, only
+from bench.sweep import Sweep
 from bench.trial import Result, Trial
-from bench.units import nanoseconds, plural
+from bench.units import nanoseconds
 from bench.workload.spec import Workload
 
 if TYPE_CHECKING:
@@ -74,54 +68,6 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     }
 
 
-def conclude(result: SweepResult) -> Conclusion:
-    """The worst outage of each, and how often clients were told what did not last."""
-    df = one_world(result.complete("meanwhile_s"))
-    medians = df.groupby(["system", "shape"], sort=False)["unavailable_s"].median()
-    outages = medians.groupby("system", sort=False).mean()
-    wrong = df.groupby("system", sort=False)["contradicted"].sum()
-    right = df[df["system"].isin(wrong.index[wrong == 0])]
-    shortest = contenders(right, "system", "unavailable_s", how="mean")
-    best = shortest.winner
-    answer = []
-    if shortest.values:
-        least = right.groupby("system")["unavailable_s"].mean().min()
-        took = f"{shown(least, 's')} on average over the disturbances"
-        answer.append(
-            shortest.claim(
-                f"Of the systems that stayed linearizable, {best} had the shortest outage: {took}.",
-                f"the shortest outage of a system that stayed linearizable ({took})",
-            )
-        )
-    if wrong.any():
-        histories = plural(int(wrong.sum()), "history")
-        answer.append(f"Linearizability was violated in {histories} of {listed(list(wrong.index[wrong > 0]))}.")
-    details = [
-        f"With {system}, the disturbance with the longest outage is '{medians[system].idxmax()}'."
-        for system in outages.index[outages > 0]
-    ]
-    columns = {
-        "latency, undisturbed": only(statistic("meanwhile_s", "s"), shape="none"),
-        "latency, one slow link": only(statistic("meanwhile_s", "s"), shape="one link 20 ms slow"),
-        "outage, follower killed": only(statistic("unavailable_s", "s"), shape="another killed"),
-        "outage, leader killed": only(statistic("unavailable_s", "s"), shape="leader killed"),
-        "histories not linearizable": share_of("contradicted"),
-    }
-    table = filled(compared(df, "system", columns, recommended={"system": best}))
-    named = df.assign(disturbance=df["shape"].str.replace("another", "follower"))
-    values = {
-        "longest outage, median [ms]": lambda rows: 1e3 * rows["unavailable_s"].median(),
-        "latency during the disturbance, median [ms]": lambda rows: 1e3 * rows["meanwhile_s"].median(),
-        "histories that are not linearizable [%]": lambda rows: 100 * rows["contradicted"].mean(),
-    }
-    panels = [
-        tables(named, "system", "disturbance", {name: value}, title=name.partition(" [")[0].capitalize(),
-               x_label="disturbance (2 s; the pause 0.2 s)", harm="latency" not in name)
-        for name, value in values.items()
-    ]  # fmt: skip
-    return Conclusion(answer=" ".join(answer), table=table, details=details, panels=panels)
-
-
 sweep = Sweep(
     name="views",
     question="What do agreed views cost, and what do they give, compared with a quorum?",
@@ -129,7 +75,10 @@ sweep = Sweep(
     trial=trial,
     measure=measure,
     seeds=20,
-    conclude=conclude,
+    choose=("system",),
+    want="no contradicted, then unavailable_s, then meanwhile_s",
+    shares=("contradicted",),
+    titles={"contradicted": "histories that are not linearizable", "meanwhile_s": "latency during the disturbance"},
     axes={
         "system": "What replicates the registers: safe views delivers a message once every member has it, agreed "
         "views as soon as its place in the order is known, and raft once a majority has it.",

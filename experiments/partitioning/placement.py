@@ -14,10 +14,7 @@ from typing import Any
 
 import numpy as np
 
-from bench.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import contenders
 from bench.sweep.panels import pairs
 from protocols.partitioning.bounded import bounded
 from protocols.partitioning.hashing import hash_keys
@@ -137,54 +134,23 @@ def measured(keys: int, nodes: int, strategy: str, seed: int) -> dict[str, float
 
 
 def label(strategy: str) -> str:
-    """A value of the axis as tables and plots name it."""
+    """A value of the axis as the plots name it."""
     tokens = strategy.replace(" random", " random tokens").replace(" chosen", " chosen tokens")
     return tokens.replace("a node, even at first", "per node")
 
 
 def conclude(result: SweepResult) -> Conclusion:
-    """The most even of those that move no more than they have to."""
+    """What the choice assumes, and both ends of each strategy's balance and movement."""
     df = result.complete()
     df = df.assign(strategy=df["strategy"].map(label))
-    medians = df.groupby("strategy", sort=False).median(numeric_only=True)
-    peaks = medians.loc[medians[["join_needless", "leave_needless"]].max(axis=1) < 0.01, "peak"]
-    best = peaks[peaks.index.isin(contenders(df[df["strategy"].isin(peaks.index)], "strategy", "peak").values)]
-    undecided = 1 < len(best) == len(peaks)
-    details = [
-        f"With {name}, a leave moves {row.leave_moves:.2f} times the fair share, and the placement takes "
-        f"{row.bytes:,.0f} bytes."
-        for name, row in medians.iterrows()
-    ]
-    if best.empty:
-        answer = "Every strategy tried moves keys needlessly when a node joins or leaves."
-    elif undecided:
-        answer = "Of the strategies that move no key needlessly, none is clearly the most even in these trials."
-    else:
-        names = [f"'{name}'" for name in best.index]
-        names = names if len(names) <= 3 else [*names[:2], f"{len(names) - 2} others"]
-        answer = (
-            f"Of the strategies that move no key needlessly, {listed(names)} {'are' if len(best) > 1 else 'is'} the "
-            f"most even: the fullest node has at most {best.max():.2f} times the mean. This assumes that all keys are "
-            "equally popular, and that the node that leaves is the one that joined last."
-        )
-    columns = {
-        "fullest node / mean": statistic("peak", source="computed"),
-        "keys moved by a join / fair share": statistic("join_moves", source="computed"),
-        "moved needlessly / fair share": statistic("join_needless", source="computed"),
-        "time per look-up": statistic("lookup_ns", "ns", source="measured"),
-    }
-    marked = df.assign(best=df["strategy"].isin(best.index) & (not undecided))
     return Conclusion(
-        answer=answer,
-        table=compared(marked, "strategy", columns, recommended={"best": True}),
-        details=details,
+        answer="This assumes that all keys are equally popular, and that the node that leaves is the one that joined "
+        "last.",
         panels=[
             pairs(df, "strategy", {"fullest node": "peak", "emptiest node": "least"}, title="How even placements are",
                   x_label="keys on a node / mean"),
             pairs(df, "strategy", {"a node joins": "join_moves", "a node leaves": "leave_moves"}, log=True,
                   title="What moves when a node joins or leaves", x_label="keys moved / fair share"),
-            pairs(df, "strategy", {"look-up": "lookup_ns"}, log=True, title="How long a look-up takes",
-                  caption="All keys are looked up in one batch.", x_label="time per look-up [ns]"),
         ],
     )  # fmt: skip
 
@@ -198,6 +164,15 @@ sweep = Sweep(
     seeds=10,
     metric="peak",
     conclude=conclude,
+    choose=("strategy",),
+    want="join_needless <= 0.01, leave_needless <= 0.01, then peak",
+    show=("lookup_ns", "bytes"),
+    titles={
+        "join_needless": "needless moves in a join / fair share",
+        "leave_needless": "needless moves in a leave / fair share",
+        "peak": "load of the fullest node / mean",
+        "lookup_ns": "look-up [ns]",
+    },
     axes={
         "keys": "Number of keys that are placed. With few keys per node, chance alone makes every strategy uneven.",
         "nodes": "Number of nodes before one joins or leaves.",

@@ -6,27 +6,17 @@ Rings have 5 to 300 nodes with 1 to 512 tokens each, drawn at random or chosen o
 from __future__ import annotations
 
 import time
-from typing import TYPE_CHECKING
 
 import numpy as np
 
-from bench.results.answer import Comparison
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
+from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.panels import lines
-from bench.sweep.subsets import only
 from bench.theory.hashing import load_deviation
-from bench.units import plural
 from protocols.partitioning.measures import spread_of
 from protocols.partitioning.ring import Ring, even_tokens
 
-if TYPE_CHECKING:
-    import pandas as pd
-
 SHOWN = (10, 100, 300)
 """Of the numbers of nodes, those in the figures."""
-COMMON = (1, 4, 16, 256)
-"""Of the numbers of tokens, those in the details."""
 EVEN = 1.2
 """The load of the fullest node over the mean, up to which a ring counts as even."""
 LOOKUPS = 200_000
@@ -52,74 +42,29 @@ def ring(nodes: int, tokens: int, allocation: str, seed: int) -> dict[str, float
         "joins_move": made.moved(made.adding(f"r{number}-new")) * (nodes + 1),
         "leaves_move": made.moved(made.removing(names[nodes // 2])) * nodes,
         "bytes": made.tokens.nbytes + made.owners.nbytes,
+        "node_bytes": (made.tokens.nbytes + made.owners.nbytes) / nodes,
         "lookup_ns": took / LOOKUPS * 1e9,
     }
 
 
-def advice(df: pd.DataFrame) -> tuple[str, dict[str, int]]:
-    """The answer, and for each allocation the fewest tokens that are enough at every size; the fewest come first."""
-    peaks = df.groupby(["tokens", "allocation", "nodes"])["peak"].mean().unstack()
-    enough: dict[str, int] = {}
-    for tokens, allocation in peaks.index[(peaks <= EVEN).all(axis=1)]:
-        enough.setdefault(allocation, int(tokens))
-    goal = f"the fullest node within {EVEN - 1:.0%} of the mean at every cluster size tried"
-    if not enough:
-        return f"None of these numbers of tokens keeps {goal}.", enough
-    best = next(iter(enough))
-    others = "".join(
-        f"; {other} tokens need {enough.get(other, 'more than were tried')}"
-        for other in df["allocation"].unique()
-        if other != best
-    )
-    return (
-        f"Use {plural(enough[best], f'{best} token')} per node, the fewest that keep {goal}{others}. This assumes one "
-        "replica per key, and that no node is replaced."
-    ), enough
-
-
-def table(df: pd.DataFrame, enough: dict[str, int]) -> Comparison:
-    """The fullest node at each size, for every number of tokens."""
-    rows = df.sort_values(["allocation", "tokens"])
-    rows = rows.assign(setting=[f"{row.tokens} {row.allocation}" for row in rows.itertuples()])
-    peak = statistic("peak", how="mean", source="computed")
-    columns = {f"fullest of {size} nodes / mean": only(peak, nodes=size) for size in sorted(rows["nodes"].unique())}
-    columns["keys moved by a join / fair share"] = statistic("joins_move", how="mean", source="computed")
-    best = next(({"allocation": allocation, "tokens": tokens} for allocation, tokens in enough.items()), None)
-    return compared(rows, "setting", columns, recommended=best, heading="tokens per node")
-
-
 def conclude(result: SweepResult) -> Conclusion:
-    """The fewest tokens of either kind with which the fullest node is within a fifth of the mean."""
+    """What the choice assumes, and the balance over the tokens beside its formula."""
     df = result.complete()
     sizes = sorted(df["nodes"].unique())
-    details = [
-        f"{nodes} nodes, {plural(tokens, f'{allocation} token')}: the fullest has {row.peak:.2f} times the mean, "
-        f"a join moves {row.joins_move:.2f} times the fair share, and the ring takes {row.bytes:,.0f} bytes."
-        for (nodes, tokens, allocation), row in df.groupby(["nodes", "tokens", "allocation"])[
-            ["peak", "joins_move", "bytes"]
-        ]
-        .mean()
-        .iterrows()
-        if nodes in SHOWN and tokens in COMMON
-    ]
-    answer, enough = advice(df)
     # three numbers of nodes have room: the usual ones, else the smallest, the middle one and the largest
     shown = [size for size in SHOWN if size in sizes] or [sizes[0], sizes[len(sizes) // 2], sizes[-1]]
     df = df[df["nodes"].isin(shown)]
     df = df.assign(ring=[f"{nodes} nodes, {how}" for nodes, how in zip(df["nodes"], df["allocation"], strict=True)])
 
-    def panel(column: str, title: str, y_label: str, model: str = "", log_y: bool = False) -> object:
+    def panel(column: str, title: str, y_label: str, model: str = "", log_y: bool = False) -> Panel:
         return lines(df, "tokens", column, by="ring", model=model, title=title, x_label="tokens per node",
                      y_label=y_label, log_x=True, log_y=log_y, mean=True)  # fmt: skip
 
     return Conclusion(
-        answer=answer,
-        table=table(df, enough),
-        details=details,
+        answer="This assumes one replica per key, and that no node is replaced.",
         panels=[
             panel("peak", "How full the fullest node is", "load of the fullest node / mean"),
             panel("deviation", "How much shares vary", "standard deviation of the load / mean", "formula", True),
-            panel("joins_move", "What a join moves", "keys moved by a join / fair share"),
             panel("lookup_ns", "How long a look-up takes in a batch", "time per look-up [ns]"),
         ],
     )
@@ -140,6 +85,14 @@ sweep = Sweep(
     seeds=10,
     metric="peak",
     conclude=conclude,
+    choose=("tokens", "allocation"),
+    want=f"peak <= {EVEN}, then node_bytes",
+    show=("joins_move",),
+    titles={
+        "peak": "load of the fullest node / mean",
+        "node_bytes": "number of bytes per node",
+        "joins_move": "keys moved by a join / fair share",
+    },
     axes={
         "nodes": "Number of nodes on the ring. The more there are, the further the fullest one lies above the mean.",
         "tokens": "Number of tokens (virtual nodes) per node, as num_tokens in Cassandra. More tokens spread the keys "

@@ -12,17 +12,17 @@ from random import Random
 from typing import TYPE_CHECKING, Any
 
 from bench.faults.spec import Crash, PowerLoss
-from bench.results.answer import Choice, Comparison, Metric, number, words
-from bench.results.grid import listed
-from bench.results.result import Panel
+from bench.results.answer import Metric, words
 from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.trial import Trial
+from bench.sweep.comparisons import compared, statistic
+from bench.sweep.subsets import only
+from bench.trial import Result, Trial
+from bench.trial.record import RunRecord
 from bench.units import nanoseconds
 from bench.workload.spec import Workload
 
 if TYPE_CHECKING:
     import pandas as pd
-    from matplotlib.figure import Figure
 
 SETTINGS: dict[str, tuple[str, str, dict[str, Any]]] = {
     "redis-none": ("redis", "no persistence", {"persistence": "none"}),
@@ -66,75 +66,28 @@ def _lost(rows: pd.DataFrame) -> Metric:
     return Metric(text=f"{lost:,} of {of:,}", value=float(lost), source="measured")
 
 
-def _panel(df: pd.DataFrame) -> Panel:
-    def draw() -> Figure:
-        from matplotlib.figure import Figure
-
-        from bench.report.plots import INK, WIDTH, style
-
-        settings = list(dict.fromkeys(df["setting"]))
-        with style() as palette:
-            figure = Figure(figsize=(WIDTH, 0.9 + 0.42 * len(settings)))
-            axes = figure.subplots()
-            for place, (fault, name) in enumerate(FAULTS.items()):
-                means = (
-                    df[df["fault"] == fault].groupby("setting", observed=True)[["lost_writes", "lost_writes_of"]].mean()
-                )
-                if means.empty:
-                    continue
-                rows = [settings.index(setting) + 0.38 * (place - 0.5) for setting in means.index]
-                bars = axes.barh(rows, means["lost_writes"], 0.36, color=palette[place], label=name)
-                texts = [
-                    "all" if lost == of else f"{lost:.3g}" if lost < 1 else f"{lost:.0f}"
-                    for lost, of in means.to_numpy()
-                ]
-                axes.bar_label(bars, texts, padding=3, color=INK, fontsize=8)
-            axes.set_yticks(range(len(settings)), [label(setting).replace(", ", "\n") for setting in settings])
-            axes.set_ylim(len(settings) - 0.5, -0.5)
-            axes.set_xlim(0, 1.1 * df["lost_writes_of"].mean())
-            axes.tick_params(axis="y", length=0)
-            axes.grid(visible=False)
-            axes.set_xlabel("acknowledged writes lost per trial")
-            axes.legend(loc="lower right")
-            return figure
-
-    return Panel(title="Acknowledged writes lost", caption="Means over the trials.", draw=draw)
-
-
 def conclude(result: SweepResult) -> Conclusion:
-    """The settings that lost nothing, and those that only a power loss exposes."""
-    df = result.complete("lost_writes").sort_values("cell", kind="stable")
-    if df.empty:
-        return Conclusion(answer="No trial was complete.")
-    found = {}
-    for setting, rows in df.groupby("setting", sort=False, observed=True):
-        killed, dark = (rows[rows["fault"] == fault] for fault in FAULTS)
-        # An image makes each sync slower, so response times are those of the trials without one.
-        p50 = number(killed["p50_s"].median(), "s", "measured") if len(killed) else words("-")
-        found[label(str(setting))] = (_lost(killed), _lost(dark), p50)
-    safe = [name for name, (killed, dark, _) in found.items() if dark.value == 0 and not killed.value]
-    hidden = [name for name, (killed, dark, _) in found.items() if dark.value and killed.value == 0]
-    if "power-loss" not in set(df["fault"]):
-        answer = "SIGKILL alone cannot show that a setting is durable: include the fault power-loss."
-    elif safe:
-        answer = f"To keep every acknowledged write through a power loss, choose {', or '.join(_quoted(safe))}."
-    else:
-        answer = "Each of these settings lost acknowledged writes in a power loss."
-    if any(name.startswith("Redis") for name in safe):
-        answer += (
-            " Turn Redis's append-only file on with CONFIG SET while it runs: editing redis.conf and restarting erases"
-            " the data."
+    """What each fault took, and two traps."""
+    df = result.complete("lost_writes")
+    columns = {f"writes lost, {name}": only(_lost, fault=fault) for fault, name in FAULTS.items()}
+    # An image makes each sync slower, so response times are those of the trials without one.
+    columns["write p50"] = only(statistic("p50_s", "s"), fault="crash")
+    said = ["SIGKILL alone cannot show that a setting is durable, because the kernel keeps what it has cached."]
+    if df["setting"].str.startswith("redis").any():
+        said.append(
+            "Turn Redis's append-only file on with CONFIG SET while it runs: editing redis.conf and restarting erases "
+            "the data."
         )
-    if hidden:
-        answer += f" A test that only kills the server misses the loss of {listed(_quoted(hidden))}."
-    columns = ("writes lost, SIGKILL", "writes lost, power loss", "write p50")
-    table = Comparison(columns, tuple(Choice(name, each, recommended=name in safe) for name, each in found.items()))
-    return Conclusion(answer=answer, table=table, panels=[_panel(df)])
+    table = compared(df.assign(setting=df["setting"].map(label)), "setting", columns)
+    return Conclusion(answer=" ".join(said), table=table)
 
 
-def _quoted(names: list[str]) -> list[str]:
-    """Labels as parts of a sentence."""
-    return [name.removesuffix(" (default)").replace(", ", " with ") for name in names]
+def measure(result: Result, _: RunRecord) -> dict[str, float | None]:
+    """The share of the writes that a power loss took. A setting without such a trial is not shown to be durable."""
+    if not isinstance(result.spec.faults[0], PowerLoss):
+        return {}
+    harm = result.harm.get("lost_writes")
+    return {"lost_in_power_loss": harm.count / harm.of if harm and harm.of else None}
 
 
 sweep = Sweep(
@@ -143,10 +96,15 @@ sweep = Sweep(
     grid={"setting": list(SETTINGS), "fault": list(FAULTS), "rate": [100]},
     named=("setting", "fault"),
     trial=trial,
+    measure=measure,
     seeds=0,
     live=5,
     metric="lost_writes",
     conclude=conclude,
+    choose=("setting",),
+    want="no lost_in_power_loss, then fewest lost_writes",
+    shares=("lost_in_power_loss",),
+    titles={"lost_in_power_loss": "writes lost in a power loss"},
     axes={
         "setting": "The server, and when it syncs: Redis at each kind of persistence, PostgreSQL with "
         "synchronous_commit off and on. The server must be installed.",

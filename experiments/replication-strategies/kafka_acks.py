@@ -25,8 +25,8 @@ import pandas as pd
 from bench.advisor.questions.inputs import links
 from bench.errors import UsageError
 from bench.faults.notation import parse_fault
+from bench.faults.spec import Crash, Cut
 from bench.history import OK
-from bench.results.answer import Choice, Comparison, Metric, number, words
 from bench.results.result import Panel
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.trial import Result, ServiceTimes, Trial
@@ -50,8 +50,6 @@ HEADINGS = {
     "power-loss": "power\nloss",
 }
 FAULTS = ("none", *HEADINGS)
-SINGLE = ("crash", "isolated", "cut-then-crash")
-"""The faults of one broker."""
 
 
 def _schedule(fault: str, replicas: int, down: int, reached: int, at_s: float) -> tuple[list[str], float]:
@@ -148,21 +146,23 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     history, spec = record.history, result.spec
     start = min((fault.at for fault in spec.faults), default=0)
     during = (history.invoked >= start) & (history.invoked < spec.duration - nanoseconds(TIMEOUT_S + 1))
-    lost = result.harm.get("lost_writes")
-    return {
-        "lost": None if lost is None else float(lost.count),
-        "refused": float(np.mean(history.outcome[during] != OK)) if during.any() else None,
+    harm = result.harm.get("lost_writes")
+    lost = None if harm is None else float(harm.count)
+    loses = None if lost is None else float(lost > 0)
+    refused = float(np.mean(history.outcome[during] != OK)) if during.any() else None
+    # Unsafe settings often pass the other faults, so only a trial with a cut and a crash can meet its bound.
+    by_faults: dict[tuple[type, ...], dict[str, float | None]] = {
+        (): {"calm_p99_s": result.latency_s.p99},
+        (Crash,): {"loses_alone": loses, "refused_alone": refused},
+        (Cut,): {"loses_alone": loses},
+        (Cut, Crash): {"loses_after_cut": loses},
     }
+    return {"lost": lost, "refused": refused} | by_faults.get(tuple(map(type, spec.faults)), {})
 
 
 def label(acks: str, replication_factor: int, min_insync: int, flush: bool) -> str:
     """A setting in a few words."""
     return f"acks={acks}, RF {replication_factor}, min ISR {min_insync}" + ", flush" * bool(flush)
-
-
-def _worst(rows: pd.DataFrame, metric: str, faults: tuple[str, ...], unit: str = "") -> Metric:
-    values = rows.loc[rows["fault"].isin(faults), metric].dropna()
-    return number(values.max(), unit, "simulated") if len(values) else words("-")
 
 
 def _panel(df: pd.DataFrame, metric: str, factor: int, title: str, name: str) -> Panel:
@@ -180,49 +180,17 @@ def _panel(df: pd.DataFrame, metric: str, factor: int, title: str, name: str) ->
 
 
 def conclude(result: SweepResult) -> Conclusion:
-    """The fastest setting that loses nothing when one broker fails and still accepts writes; then power loss."""
-    df = result.complete("lost")
-    if df.empty:
-        return Conclusion(answer="No trial was complete.")
+    """What each setting loses and refuses under each fault."""
+    df = result.complete("lost", "refused")
     axes = zip(df["acks"], df["replication_factor"], df["min_insync"], df["flush"], strict=True)
     df = df.assign(setting=[label(*each) for each in axes])
-    found = {}
-    for setting, rows in df.groupby("setting", sort=False):
-        p99 = rows.loc[rows["fault"] == "none", "p99_s"]
-        found[str(setting)] = (
-            number(p99.median(), "s", "simulated") if len(p99) else words("-"),
-            _worst(rows, "lost", SINGLE),
-            _worst(rows, "lost", ("two-crashes",)),
-            _worst(rows, "lost", ("power-loss",)),
-            _worst(rows, "refused", ("crash",), "share"),
-            _worst(rows, "refused", ("two-crashes",), "share"),
-        )
-    good = [setting for setting, each in found.items() if each[1].value == 0 and each[4].value == 0]
-    telling = {"crash", "cut-then-crash"} <= set(df["fault"])  # unsafe settings often pass the other faults
-    best = min(good if telling else [], key=lambda setting: found[setting][0].value or 0.0, default=None)
-    answer = "No setting was shown both to keep every record and to accept writes when one broker fails."
-    if not telling:
-        answer = "These faults cannot show that a setting is safe: include crash and cut-then-crash."
-    elif best is not None:
-        answer = f"Choose {best}: when one broker fails it loses no record, and a crash makes it refuse none."
-    if durable := [setting for setting, each in found.items() if each[3].value == 0 and setting.endswith("flush")]:
-        answer += f" To survive a power loss, flush every record, which makes the p99 {found[durable[0]][0].text}"
-        answer += f" instead of {found[best][0].text}." if best and best != durable[0] else "."
-    columns = (
-        "p99",
-        "most lost, one broker fails",
-        "most lost, two crash",
-        "most lost, power loss",
-        "refused, one down",
-        "refused, two down",
-    )
-    table = Comparison(columns, tuple(Choice(name, each, recommended=name == best) for name, each in found.items()))
     faulty = df[df["fault"] != "none"]
     panels = [
         _panel(faulty, "lost", 1, "Acknowledged records lost", f"mean records lost, at {RATE} per second"),
         _panel(faulty, "refused", 100, "Writes refused during the fault", "writes refused [%]"),
     ]
-    return Conclusion(answer=answer, table=table, panels=panels if len(faulty) else [])
+    answer = "This is for the failure of one broker. To survive a power loss, flush every record."
+    return Conclusion(answer=answer, panels=panels if len(faulty) else [])
 
 
 def _compared(acks: str, replication_factor: int, min_insync: int, flush: bool, **_: Any) -> bool:
@@ -248,6 +216,15 @@ sweep = Sweep(
     measure=measure,
     seeds=5,
     metric="lost",
+    choose=("acks", "replication_factor", "min_insync", "flush"),
+    want="allow lost_writes, no loses_alone, no loses_after_cut, no refused_alone, then calm_p99_s",
+    shares=("loses_alone", "loses_after_cut", "refused_alone"),
+    titles={
+        "loses_alone": "broker failures that lose records",
+        "loses_after_cut": "crashes after a cut that lose records",
+        "refused_alone": "writes refused with a broker down",
+        "calm_p99_s": "p99 without a fault",
+    },
     axes={
         "acks": "When a record counts as written: once it is sent (0), once the leader has it (1), or once all in-sync "
         "replicas have it. The first two run with min_insync=1, and not with two replicas.",

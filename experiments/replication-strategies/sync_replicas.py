@@ -17,9 +17,8 @@ import pandas as pd
 
 from bench.advisor.questions.subjects import commits, primaries
 from bench.errors import UsageError, unknown_name
-from bench.results.answer import Choice, Comparison, shown, words
+from bench.results.answer import shown
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
-from bench.sweep.comparisons import statistic
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
 from protocols.replication.primary.cluster.promises import failover_loses
@@ -51,6 +50,7 @@ PLACEMENTS = {
     "all-remote": "a-b:70ms,a-c:70ms,a-d:70ms,a-e:70ms,b-c:1ms,b-d:1ms,b-e:1ms,c-d:1ms,c-e:1ms,d-e:1ms",
 }
 FAULTS = ("kill", "cut", "replica-down")
+SETTING_PARAMETERS = {"sync_choice", *(name for params in NAMED.values() for name in params)}
 
 
 def cluster(setting: str) -> tuple[primaries.Params, int]:
@@ -77,16 +77,26 @@ def trial(part: str, setting: str, seed: int, placement: str = "three-zones", fa
 
 def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     """Lost and refused writes as the seconds of load that they make up, so that they scale to any rate."""
+    spec = result.spec
+    replicas = spec.params["data_nodes"] - 1
+    general = {name: value for name, value in spec.params.items() if name in SETTING_PARAMETERS}
+    of_setting: dict[str, float | None] = {"replicas": replicas, "may_lose": float(_may_lose(general, replicas))}
     if not (found := primaries.measure(result, record)):
-        return {}
-    every_s = 1 / primaries.BURST_RATE if result.spec.params["ship_delay_s"] else EVERY_S
-    return {"lost_s": (found["lost"] or 0) * every_s, "refused_s": (found["refused"] or 0) * FAULT_S}
+        in_zones = spec.network == primaries.placed(PLACEMENTS["three-zones"], spec.nodes, primaries.CLIENTS)
+        return of_setting | ({"zones_p99_s": result.latency_s.p99} if in_zones else {})
+    every_s = 1 / primaries.BURST_RATE if spec.params["ship_delay_s"] else EVERY_S
+    seconds = {"lost_s": (found["lost"] or 0) * every_s, "refused_s": (found["refused"] or 0) * FAULT_S}
+    replica_down = getattr(spec.faults[0], "target", "") == "n2"
+    return of_setting | seconds | ({"needs_replica_s": seconds["refused_s"]} if replica_down else {})
+
+
+def _may_lose(params: primaries.Params, replicas: int) -> bool:
+    return bool(failover_loses(primaries.settings(params, replicas), primaries.servers(replicas)))
 
 
 def promised(setting: str) -> bool:
     """Whether the protocol promises that no failover loses an acknowledged write."""
-    params, replicas = cluster(setting)
-    return not failover_loses(primaries.settings(params, replicas), primaries.servers(replicas))
+    return not _may_lose(*cluster(setting))
 
 
 COLUMNS = {
@@ -107,7 +117,7 @@ def _means(df: pd.DataFrame) -> pd.DataFrame:
 
 
 def _bars(means: pd.DataFrame, title: str, caption: str) -> Panel:
-    """A column of bars for each column of the table, each with its value."""
+    """A column of bars for each of its columns, each with its value."""
 
     def draw() -> Figure:
         from matplotlib.figure import Figure
@@ -136,40 +146,9 @@ def _bars(means: pd.DataFrame, title: str, caption: str) -> Panel:
 
 
 def conclude(result: SweepResult) -> Conclusion:
-    """The fastest general setting that promises no loss and serves without a replica, and what the others lose."""
-    df = result.complete()
-    if df.empty:
-        return Conclusion(answer="No trial was complete.")
-    means = _means(df)
-    full = means.reindex(columns=list(COLUMNS))
-    good = full[[promised(each) and each not in NAMED for each in full.index]]
-    good = good[(good["refused, replica down"] == 0) & (good["lost, cut off"] == 0)].dropna(subset="p99, three-zones")
-    best = min(good.index, key=lambda each: (cluster(each)[1], good.loc[each, "p99, three-zones"]), default=None)
-    told = []
-    if best:
-        p99 = {name: shown(float(f"{value:.2g}"), "s") for name, value in full.loc[best].dropna().items()}
-        far = f" and {p99['p99, all-remote']} to another region" if "p99, all-remote" in p99 else ""
-        told.append(
-            f"Choose {best}: it loses no acknowledged write and refuses none while a replica is down, at a p99 of "
-            f"{p99['p99, three-zones']} across zones{far}."
-        )
-    if len(lost := full["lost, cut off"][full["lost, cut off"] > 0]):
-        least, most = (shown(float(f"{each:.2g}"), "s") for each in (lost.min(), lost.max()))
-        told.append(
-            f"A primary that was cut off for {FAULT_S:g} s lost writes under {len(lost)} of the "
-            f"{full['lost, cut off'].count()} settings, from {least} to {most} of them."
-        )
+    """What each setting loses, refuses and costs under each fault and placement."""
+    means = _means(result.complete())
     deciding = [name for name in means.columns if not name.startswith("p99") or name.endswith("three-zones")]
-    columns = deciding if len(deciding) > 1 else list(means.columns)
-    rounded = means.map(lambda value: float(f"{value:.2g}"))
-    rows = tuple(
-        Choice(
-            setting,
-            (words("yes" if promised(setting) else "no"), *(statistic(name, "s")(one) for name in columns)),
-            recommended=setting == best,
-        )
-        for setting, one in rounded.groupby(level=0, sort=False)
-    )
     panels = [
         _bars(means[names].dropna(), title, caption)
         for names, title, caption in (
@@ -178,12 +157,7 @@ def conclude(result: SweepResult) -> Conclusion:
         )
         if names and len(means[names].dropna())
     ]
-    return Conclusion(
-        answer=" ".join(told) or "The table has what each setting lost, refused and cost.",
-        table=Comparison(("promises no loss", *columns), rows),
-        panels=panels,
-        invitation="For your own cluster: bench ask sync-replicas.",
-    )
+    return Conclusion(answer="", panels=panels, invitation="For your own cluster: bench ask sync-replicas.")
 
 
 sweep = Sweep(
@@ -205,6 +179,15 @@ sweep = Sweep(
     measure=measure,
     seeds=5,
     metric="p99_s",
+    choose=("setting",),
+    want="no may_lose, lost_s <= 0s, needs_replica_s <= 0s, then replicas, then zones_p99_s",
+    titles={
+        "may_lose": "allows a loss",
+        "lost_s": "writes lost",
+        "needs_replica_s": "writes refused with a replica down",
+        "replicas": "number of replicas",
+        "zones_p99_s": "p99 across zones",
+    },
     axes={
         "part": "The part latency measures the p99 of writes for each placement. The part failure counts the writes "
         "that each fault loses or refuses.",

@@ -4,13 +4,15 @@ from __future__ import annotations
 
 import importlib.util
 import sys
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
 from bench.execution.worker import run_one
 from bench.provenance import ROOT
+from bench.report import conclusions
 from bench.results.answer import sentences
-from bench.sweep import Conclusion, Description, Row, SweepResult
+from bench.sweep import Conclusion, Description, Row, Sweep, SweepResult
 
 
 def script(name: str) -> Any:
@@ -35,20 +37,40 @@ def run(name: str, *overrides: str, seeds: int = 1) -> SweepResult:
             assert result.error is None, f"{cell.label}: {result.error}"
             key = f"{cell.index}-{seed}"
             rows.append(Row(key=key, point=cell.point, code_version="", sitting=1, finished=0.0, result=result))
+    return result_of(sweep, rows)
+
+
+def result_of(sweep: Sweep, rows: Sequence[Row]) -> SweepResult:
+    """Some trials, described as a run of this sweep would describe them."""
     description = Description(
-        name=sweep.name, question=sweep.question, script="", seeds=seeds, live=0, metric=sweep.metric,
-        points=tuple(cell.point for cell in cells),
+        name=sweep.name, question=sweep.question, script="", seeds=max(row.result.seed for row in rows), live=0,
+        metric=sweep.metric, points=tuple({repr(row.point): row.point for row in rows}.values()), want=sweep.want,
+        shown=tuple(sweep.show), conditions=tuple(sweep.conditions), choose=tuple(sweep.choose),
+        titles=dict(sweep.titles), shares=tuple(sweep.shares), stated=tuple(sweep.stated),
     )  # fmt: skip
     return SweepResult(Path("/nowhere"), description, tuple(rows))
 
 
 def concluded(name: str, result: SweepResult) -> Conclusion:
-    """What the script makes of it; all its figures can be drawn."""
+    """What the script makes of it, after the judge's choice if it asks for one; all its figures can be drawn."""
     from bench.report.plots import style
 
-    found: Conclusion = script(name).sweep.conclude(result)
-    assert 1 <= len(sentences(found.answer)) <= 2 and len(found.answer) <= 320, found.answer
+    sweep: Sweep = script(name).sweep
+    if sweep.choose:
+        found, problem = conclusions.concluded(result, sweep.conclude)
+        assert problem is None
+    else:
+        assert sweep.conclude is not None
+        found = sweep.conclude(result)
+        assert 1 <= len(sentences(found.answer)) <= 2 and len(found.answer) <= 320, found.answer
     for panel in found.panels:
         with style():
             assert panel.draw().axes, panel.title
     return found
+
+
+def leader(found: Conclusion) -> Any:
+    """The values of the setting that leads; None if no setting will do."""
+    assert found.ruling is not None
+    (decision,) = found.ruling.decisions
+    return decision.leader

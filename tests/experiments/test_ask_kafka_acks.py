@@ -146,11 +146,11 @@ def test_trials_confirm_the_advice(typed: str, says: str, tmp_path: Path) -> Non
 def test_the_sweep_recommends_two_of_three_replicas() -> None:
     name = "replication-strategies/kafka_acks"
     result = small.run(name, "acks=all", "replication_factor=3", "flush=false", "fault=none,crash,cut-then-crash")
-    assert small.concluded(name, result).answer.startswith("Choose acks=all, RF 3, min ISR 2:")
+    assert small.leader(small.concluded(name, result)) == {"min_insync": 2}
 
 
 @pytest.mark.long
 def test_the_sweep_recommends_nothing_after_plain_crashes_alone() -> None:
     name = "replication-strategies/kafka_acks"
     result = small.run(name, "acks=all", "replication_factor=2", "min_insync=1", "flush=false", "fault=crash")
-    assert small.concluded(name, result).answer.startswith("These faults cannot show")
+    assert small.leader(small.concluded(name, result)) is None

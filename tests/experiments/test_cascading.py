@@ -31,11 +31,7 @@ def test_load_makes_busy_workers_suspected_and_priority_prevents_it() -> None:
         assert rows.loc[(name, 0.8), "work"] < most
         assert 0.1 < rows.loc[(name, 0.8), "noticed_s"] < 3
     conclusion = small.concluded("failure-detection/cascading", result)
-    assert conclusion.answer.startswith("Choose '0.3 s priority'") and conclusion.table is not None
-    begins = {row.setting: row.metrics[0].value for row in conclusion.table.rows}
-    assert (begins["fixed 0.3 s"], begins["0.3 s priority"]) == (0.8, None)
-    assert begins["SWIM Lifeguard"] != 0.4
-    assert len(conclusion.panels) == 3
+    assert small.leader(conclusion) == {"detector": "0.3 s priority"} and len(conclusion.panels) == 2
 
 
 def test_former_options_are_understood(capsys: pytest.CaptureFixture[str]) -> None:

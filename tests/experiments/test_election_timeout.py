@@ -14,9 +14,13 @@ import pandas as pd
 import pytest
 
 from bench.provenance import ROOT
-from bench.results.answer import sentences
+from bench.report import conclusions
+from bench.report.conclusions import recommended
 from bench.run import run_trial
-from bench.sweep import SweepResult
+from bench.sweep import Conclusion, Row, SweepResult
+from bench.trial import Trial
+from tests.bench.sweep import fake
+from tests.experiments import small
 
 SCRIPT = ROOT / "experiments" / "consensus-algorithms" / "election_timeout.py"
 SHORT, MIDDLE, LONG = (0.05, 0.1), (0.15, 0.3), (0.5, 1.0)
@@ -66,136 +70,44 @@ FORWARD = {SHORT: 0.08, MIDDLE: 0.2, LONG: 0.7}
 REVERSED = {SHORT: 0.7, MIDDLE: 0.2, LONG: 0.08}
 
 
+def concluded(means: dict[Any, float], n: int = 30, **every: int) -> Conclusion:
+    """Of made-up trials. ``every`` says in one of how many the shortest timeout has a metric of 1 on the slow link."""
+    rows = []
+    for row in trials(means, n).to_dict("records"):
+        seed = len(rows) % n + 1
+        point = {axis: row[axis] for axis in ("nodes", "rtt_s", "election_timeout_s")}
+        hit = (row["rtt_s"], row["election_timeout_s"]) == (0.02, SHORT)
+        figures = {name: float(hit and name in every and seed % every[name] == 0) for name in ("deposed", "silent")}
+        figures |= {"crash_hit": 1.0, "back_s": row["unavailable_s"]}
+        result = fake.result(Trial(protocol="raft", seed=seed), row["unavailable_s"], figures=figures)
+        rows.append(Row(key=str(len(rows)), point=point, code_version="", sitting=1, finished=0.0, result=result))
+    found, problem = conclusions.concluded(small.result_of(experiment.sweep, rows), experiment.conclude)
+    assert problem is None
+    return found
+
+
 def test_reversed_data_reverse_the_advice() -> None:
-    forward, backward = experiment.advise(trials(FORWARD)), experiment.advise(trials(REVERSED))
-    assert {choice.timeout for choice in forward.choices} == {SHORT}
-    assert {choice.timeout for choice in backward.choices} == {LONG}
-    assert len(forward.choices) == 4
-    assert forward.text.startswith("Choose an election timeout of 50-100 ms: it recovers soonest")
-    assert backward.text.startswith("Choose an election timeout of 500-1000 ms: it recovers soonest")
-    assert "the next best took 2." in forward.text
-
-
-def test_of_one_setting_nothing_is_said_of_every_setting() -> None:
-    df = trials(FORWARD)
-    text = experiment.advise(df[(df["nodes"] == 3) & (df["rtt_s"] == 0.001)]).text
-    assert "This assumes round trips of 1 ms, and" in text and "every" not in text
+    assert recommended(concluded(FORWARD)) == ("election timeout 50-100 ms",)
+    assert recommended(concluded(REVERSED)) == ("election timeout 500-1000 ms",)
 
 
 def test_cells_that_cannot_be_told_apart_are_not_chosen_between() -> None:
-    advice = experiment.advise(trials({SHORT: 0.2, MIDDLE: 0.2, LONG: 0.7}))
-    assert {choice.timeout for choice in advice.choices} == {None}
-    assert set(advice.choices[0].tied) == {SHORT, MIDDLE}
-    assert advice.text.startswith("These trials cannot tell which election timeout is best.")
-    assert "cannot be told apart; 500-1000 ms took longer" in advice.text
+    assert not concluded({SHORT: 0.2, MIDDLE: 0.2, LONG: 0.7}).answer.startswith("Choose")
 
 
 def test_too_few_trials_choose_nothing() -> None:
-    advice = experiment.advise(trials(FORWARD, n=4))
-    assert {choice.timeout for choice in advice.choices} == {None}
-    assert "Round trip 1 ms: too few trials to choose; give it more time with --budget," in advice.text
+    found = concluded(FORWARD, n=2)
+    assert recommended(found) == () and "This assumes round trips of 1 ms to 20 ms" in found.answer
 
 
-def test_a_timeout_that_disturbs_the_cluster_is_ruled_out_however_fast() -> None:
-    calm = trials(FORWARD)
-    restless = calm.copy()
-    slow_link = (restless["rtt_s"] == 0.02) & (restless["election_timeout_s"] == SHORT)
-    restless.loc[restless[slow_link].index[::3], "leader_changes"] = 2
-    advice = experiment.advise(restless)
-    chosen = {(choice.nodes, choice.rtt_s): choice.timeout for choice in advice.choices}
-    assert chosen == {(3, 0.001): SHORT, (5, 0.001): SHORT, (3, 0.02): MIDDLE, (5, 0.02): MIDDLE}
-    assert "Round trip 20 ms: choose 150-300 ms." in advice.text
-    assert "50-100 ms held needless elections." in advice.text
+@pytest.mark.parametrize("outcome", ["deposed", "silent"])
+def test_a_timeout_that_disturbs_the_cluster_on_one_link_is_ruled_out_however_fast(outcome: str) -> None:
+    assert recommended(concluded(FORWARD, **{outcome: 2})) == ("election timeout 150-300 ms",)
 
 
 def test_a_timeout_that_may_disturb_the_cluster_gives_way_to_one_that_did_not() -> None:
-    df = trials(FORWARD)
-    df.loc[df[df["election_timeout_s"] == SHORT].index[::30], "leader_changes"] = 2  # 2 of 60: 0.9% to 11%
-    assert {choice.timeout for choice in experiment.advise(df).choices} == {MIDDLE}
-
-
-def test_the_table_shows_the_needless_elections_that_decide() -> None:
-    df = trials(FORWARD)
-    df.loc[df[df["election_timeout_s"] == SHORT].index[::3], "leader_changes"] = 2
-    advice = experiment.advise(df)
-    first, assumption = sentences(advice.text.splitlines()[0])
-    assert first.startswith("Choose an election timeout of 150-300 ms: shorter ones replace leaders that only stall")
-    assert assumption.startswith("This assumes round trips of 1 ms to 20 ms, and leaders that stall")
-    rows = experiment.comparison(advice.choices).rows
-    assert [(row.metrics[0].value, row.recommended) for row in rows] == [(1 / 3, False), (0, True), (0, False)]
-
-
-def test_if_every_timeout_causes_needless_elections_the_shortest_is_not_advised() -> None:
-    advice = experiment.advise(trials(FORWARD, leader_changes=2))
-    assert advice.text.startswith("Try longer election timeouts")
-    assert not any(row.recommended for row in experiment.comparison(advice.choices).rows)
-
-
-def test_live_and_void_trials_and_crashes_that_hit_nobody_do_not_advise() -> None:
-    simulated = trials(FORWARD)
-    others = [
-        trials(REVERSED, n=200, runtime="ray"),
-        trials(REVERSED, n=200, trial="void"),
-        trials(REVERSED, n=200, leader_hit=False),
-    ]
-    advice = experiment.advise(pd.concat([simulated, *others]))
-    assert [choice.tail for choice in advice.choices] == [c.tail for c in experiment.advise(simulated).choices]
-    assert {choice.timeout for choice in advice.choices} == {SHORT}
-    told = "; ".join(f"{name} ms: of 460 trials 200 are void" for name in ("50-100", "150-300", "500-1000"))
-    assert f"Round trip 1 ms, 3 nodes, {told}." in advice.text, "they are told of"
-    assert "nothing to advise" in experiment.advise(others[1]).text
-    assert "of 200 trials 200 are void" in experiment.advise(others[1]).text
-    assert "the crash hit a leader in none of 200 trials" in experiment.advise(others[2]).text
-
-
-def test_live_trials_advise_where_there_are_no_others() -> None:
-    advice = experiment.advise(trials({SHORT: 0.1, LONG: 0.7}, n=2, runtime="ray", spread=0))
-    assert "was 100 ms with 50-100 ms and 700 ms with 500-1000 ms" in advice.text
-    assert experiment.comparison(advice.choices).sources() == ["measured", "measured"]
-
-
-def silenced(df: pd.DataFrame, timeout: Any, every: int) -> pd.DataFrame:
-    """The same, but one trial in so many of that timeout had not recovered: what is known of its outage is short."""
-    df = df.copy()
-    rows = df[df["election_timeout_s"] == timeout].index[::every]
-    df.loc[rows, "unavailable_censored"] = True
-    df.loc[rows, "unavailable_s"] = 0.01
-    df.loc[rows, "leader_hit"] = False  # perhaps nobody ever led
-    return df
-
-
-@pytest.mark.parametrize("every", [1, 2, 12])
-def test_a_timeout_with_which_the_system_does_not_always_serve_again_is_not_advised_however_fast(every: int) -> None:
-    """Its trials that ended are the fastest of all, and those that did not look short."""
-    advice = experiment.advise(silenced(trials(FORWARD), SHORT, every))
-    assert {choice.timeout for choice in advice.choices} == {MIDDLE}
-    assert all(choice.silent == (SHORT,) for choice in advice.choices)
-    assert "With 50-100 ms too many trials had not recovered when the load ended." in advice.text
-    assert f"3 nodes, 50-100 ms: of 60 trials {60 // every} had not recovered when the load ended." in advice.text
-    assert all(np.isinf(c.tail[SHORT].estimate) == (every < 10) for c in advice.choices)
-
-
-def test_one_trial_that_did_not_serve_again_rules_nothing_out_but_is_told() -> None:
-    advice = experiment.advise(silenced(trials(FORWARD), SHORT, 60))
-    assert {choice.timeout for choice in advice.choices} == {SHORT}
-    assert "Round trip 1 ms, 3 nodes, 50-100 ms: of 60 trials 1 had not recovered when the load ended." in advice.text
-
-
-def test_where_no_timeout_always_serves_again_none_is_advised() -> None:
-    df = trials(FORWARD)
-    for timeout in FORWARD:
-        df = silenced(df, timeout, 2)
-    advice = experiment.advise(df)
-    assert {choice.timeout for choice in advice.choices} == {None}
-    assert "with every timeout some trials had not recovered when the load ended: none is advised." in advice.text
-
-
-def test_a_timeout_of_which_every_trial_is_void_is_not_forgotten() -> None:
-    df = trials(FORWARD)
-    df.loc[df["election_timeout_s"] == SHORT, "trial"] = "void"
-    advice = experiment.advise(df)
-    assert {choice.timeout for choice in advice.choices} == {MIDDLE}
-    assert "50-100 ms: of 60 trials 60 are void." in advice.text
+    found = concluded(FORWARD, deposed=30)
+    assert small.leader(found) == {"election_timeout_s": MIDDLE} and recommended(found) == ()
 
 
 def test_the_share_of_live_trials_inside_the_simulated_band_is_counted() -> None:

@@ -6,7 +6,7 @@ from math import exp
 
 import pytest
 
-from tests.experiments.small import concluded, run, script
+from tests.experiments.small import concluded, leader, run, script
 
 pytestmark = pytest.mark.long
 
@@ -15,10 +15,8 @@ def test_charged_twice() -> None:
     name = "exactly-once/charged_twice"
     result = run(name, "pattern=fire and forget,retried SET,ledger", "tries=2", "outage_s=260")
     found = concluded(name, result)
-    assert "with these patterns: ledger." in found.answer and "a window of at least 571 s" in found.answer
-    details = " ".join(found.details)
-    assert "600 s for an outage of 260 s" in details
-    assert "a window of 600 s, the worst outage duplicated 0.0%" in details
+    assert leader(found) == {"pattern": "ledger"} and "a window of at least 571 s" in found.answer
+    assert not result.complete().query("window_s == 600")["duplicated"].any()
     capped, uncapped, lossy = result.complete().query("window_s == 300")["duplicated"]
     assert (capped, uncapped) == (0, 1), "only a capped backoff holds"
     assert lossy > 0.1, "and only while no message is lost"
@@ -34,7 +32,7 @@ def test_bloom_bits() -> None:
 def test_visibility_timeout() -> None:
     name = "exactly-once/visibility_timeout"
     result = run(name, "visibility_s=10")
-    assert "10 s with heartbeats; without heartbeats, jobs ran twice" in concluded(name, result).answer
+    assert leader(concluded(name, result)) == {"worker": "heartbeats"}
     assert result.complete()["duplicated"].tolist() == pytest.approx([exp(-1), 0], rel=0.15)
     assert result.complete()["redelivered_s"].between(6, 11).all()
 
@@ -57,5 +55,4 @@ def test_two_generals() -> None:
 
 def test_transaction_length() -> None:
     name = "exactly-once/transaction_length"
-    table = concluded(name, run(name, "records=10,300", "delay_s=5ms")).table
-    assert table is not None and [row.setting for row in table.rows if row.recommended] == ["300"]
+    assert leader(concluded(name, run(name, "records=10,1000", "delay_s=5ms"))) == {"records": 1000}

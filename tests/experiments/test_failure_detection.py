@@ -55,23 +55,16 @@ def test_the_front_leaves_out_what_is_later_and_no_more_often_right() -> None:
     assert found.set_index("threshold").loc[8.0, "at_most_h"] == pytest.approx(3.0)
 
 
-def test_the_advised_threshold_is_the_quickest_without_a_mistake_on_any_network() -> None:
-    phi = small.script("failure-detection/phi_threshold")
-    steady, bursty = phi_rows({1.0: 0, 3.0: 0, 8.0: 0}), phi_rows({1.0: 9, 3.0: 0, 8.0: 0}).assign(network="bursty")
-    trials = pd.concat([rows.assign(seed=seed) for rows in (steady, bursty) for seed in (1, 2, 3)], ignore_index=True)
-    assert "cannot distinguish" in phi.advice(phi.points(steady), steady)[0]
-    answer, table = phi.advice(phi.points(trials), trials)
-    assert answer.startswith("Choose the normal form with threshold 3,")
-    assert [row.setting for row in table.rows if row.recommended] == ["normal, threshold 3, window 20"]
-    wrong = phi_rows({1.0: 9, 3.0: 2})
-    assert phi.advice(phi.points(wrong), wrong)[0].startswith("Every setting suspected")
+@pytest.mark.long
+def test_the_leading_threshold_is_the_quickest_without_a_mistake_on_any_network() -> None:
+    name = "failure-detection/phi_threshold"
+    result = small.run(name, "network=steady,bursty", "detector=phi-exponential", "window=20", "threshold=1,2,8")
+    assert small.leader(small.concluded(name, result)) == {"threshold": 2.0}
 
 
 def test_a_small_grid_shows_every_threshold_and_only_the_detectors_that_ran() -> None:
     phi = small.script("failure-detection/phi_threshold")
-    trials = phi_rows({1.0: 9, 8.0: 0})
-    found = phi.points(trials)
-    assert len(phi.advice(found, trials)[1].rows) == 2
+    found = phi.points(phi_rows({1.0: 9, 8.0: 0}))
     (axes,) = phi.panel(found, ["steady"]).draw().axes
     assert [each.get_text() for each in axes.texts] == ["1", "8"]
     assert [each.get_label() for each in axes.lines] == ["normal, window 20"]
@@ -116,7 +109,7 @@ def test_a_group_stops_where_raft_does_not() -> None:
 
 def test_one_half_of_a_comparison_is_no_answer() -> None:
     bare = small.run("failure-detection/lifeguard", "extension=SWIM", "late_s=10")
-    assert small.concluded("failure-detection/lifeguard", bare).answer.startswith("Nothing to compare")
+    assert small.concluded("failure-detection/lifeguard", bare).answer.startswith("The result is")
     near = small.run("consistency-models/pacelc", "system=one")
     answer = small.concluded("consistency-models/pacelc", near).answer
     assert "for the nearest replica alone" in answer and "linearizability" not in answer and "nan" not in answer

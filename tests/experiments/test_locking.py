@@ -61,9 +61,9 @@ def test_one_server_with_a_fence_keeps_what_five_lose() -> None:
 @pytest.mark.long
 def test_a_look_at_the_clock_is_not_reported_as_safe() -> None:
     name = "distributed-locking/lock_servers"
-    answer = small.concluded(name, small.run(name, "way=five-recheck,one-fenced", "trouble=stalls")).answer
-    assert "nothing was lost with 'one server + fence'." in answer
-    assert "'Redlock + clock check' wrote after the lock had expired" in answer
+    result = small.run(name, "way=five-recheck,one-fenced", "trouble=stalls")
+    assert list(result.complete()["unfenced_late"]) == [1, 0]
+    assert small.leader(small.concluded(name, result)) == {"way": "one-fenced"}
 
 
 def test_both_locks_poll_at_the_same_interval() -> None:
@@ -131,9 +131,9 @@ def test_each_allowance_gets_its_own_time_to_live() -> None:
     name = "distributed-locking/lock_ttl"
     result = small.run(name, "pauses=2s", "ttl_s=1,5", "allowed_a_day=0.1,1000", "holders=2")
     found = small.concluded(name, result)
-    assert found.table is not None
-    ttls = {row.setting: row.metrics[0].value for row in found.table.rows}
-    assert ttls == {"2s, 0.1 allowed": 5, "2s, 1000 allowed": 1}
+    assert found.ruling is not None
+    ttls = {each.leader["allowed_a_day"]: each.leader["ttl_s"] for each in found.ruling.decisions if each.leader}
+    assert ttls == {0.1: 5, 1000: 1}
 
 
 @pytest.mark.long

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from bench.report.conclusions import recommended
 from tests.experiments import small
 
 
@@ -17,9 +18,7 @@ def test_random_tokens_spread_as_the_formula_says_and_chosen_ones_better() -> No
         assert drawn["deviation"] == pytest.approx(drawn["formula"], rel=0.35)
         assert chosen["peak"] < 1.1 < drawn["peak"]
     assert cells.loc[100, 1, "random"]["peak"] > cells.loc[10, 1, "random"]["peak"]
-    found = small.concluded("partitioning/vnodes", result)
-    assert "random tokens need more than were tried" in found.answer and found.table is not None
-    assert [row.setting for row in found.table.rows if row.recommended] == ["16 chosen"]
+    assert small.leader(small.concluded("partitioning/vnodes", result)) == {"tokens": 16, "allocation": "chosen"}
 
 
 @pytest.mark.long
@@ -33,15 +32,14 @@ def test_only_hash_mod_n_moves_nearly_everything() -> None:
         if "bounded" not in name and not name.startswith("Maglev"):
             assert row["join_needless"] == row["leave_needless"] == 0, name
     assert found.loc["ring, 16 random, bounded 1.25", "peak"] <= 1.25
-    assert "hash mod N" not in small.concluded("partitioning/placement", result).answer
+    assert small.leader(small.concluded("partitioning/placement", result)) != {"strategy": "hash mod N"}
 
 
 def test_placements_that_differ_by_chance_are_recommended_together() -> None:
     result = small.run(
         "partitioning/placement", "keys=50000", "nodes=4", "strategy=rendezvous,jump,ring, 1 token", seeds=8
     )
-    table = small.concluded("partitioning/placement", result).table
-    assert table is not None and [row.setting for row in table.rows if row.recommended] == ["rendezvous", "jump"]
+    assert recommended(small.concluded("partitioning/placement", result)) == ("strategy jump", "strategy rendezvous")
 
 
 def test_the_bad_hash_is_found_and_the_good_ones_pass() -> None:

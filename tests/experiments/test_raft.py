@@ -39,9 +39,7 @@ def test_every_cell_can_be_run(name: str) -> None:
 @pytest.mark.parametrize(
     ("name", "overrides", "words"),
     [
-        ("cluster_size", ("nodes=1,3",), "From 1 to 3 servers throughput falls to"),
         ("batching", ("network=lan", "max_entries=1,16"), "and a pipeline alone at least"),
-        ("read_modes", ("setting=lan",), "Choose ReadIndex: a lease gives up to"),
     ],
 )
 def test_what_a_sweep_concludes(name: str, overrides: tuple[str, ...], words: str, tmp_path: Path) -> None:
@@ -58,6 +56,19 @@ def test_what_a_sweep_concludes(name: str, overrides: tuple[str, ...], words: st
     assert concluded.details
     for panel in concluded.panels:
         assert panel.draw().axes
+
+
+@pytest.mark.long
+def test_the_smallest_cluster_that_survives_a_failure_leads() -> None:
+    name = "consensus-algorithms/cluster_size"
+    assert small.leader(small.concluded(name, small.run(name, "nodes=1,3"))) == {"nodes": 3}
+
+
+@pytest.mark.long
+def test_a_lease_is_ruled_out_by_a_slow_clock_although_it_is_faster() -> None:
+    name = "consensus-algorithms/read_modes"
+    found = small.concluded(name, small.run(name, "setting=continent,leaders' clocks 30% slow", "reads=index,lease"))
+    assert found.answer.startswith("Choose reads index") and "With reads lease the throughput is higher" in found.answer
 
 
 # --- membership ------------------------------------------------------------------------------------------------------
@@ -131,12 +142,11 @@ def test_commit_latency_on_ec2_as_published() -> None:
 
 
 def test_a_wan_study_says_where_the_leader_should_be() -> None:
-    result = small.run("consensus-algorithms/wan", seeds=2)
-    assert (result.complete()["verdict"] == "valid").all()
-    found = small.concluded("consensus-algorithms/wan", result)
-    assert "with the leader in" in found.answer and found.table is not None
-    writes = [row.metrics[0].value or 0.0 for row in found.table.rows]
-    assert writes == sorted(writes) and 0.1 < writes[0] < 0.4
+    result = small.run("consensus-algorithms/wan", "reads=index", "leader_region=OR,EU", seeds=3)
+    df = result.complete()
+    assert (df["verdict"] == "valid").all() and list(df["leader"]) == [1] * 3 + [3] * 3
+    assert df["mean_write_s"].between(0.1, 0.4).all()
+    assert small.concluded("consensus-algorithms/wan", result).answer.startswith("Choose leader region OR")
 
 
 # --- FLP -------------------------------------------------------------------------------------------------------------

@@ -36,8 +36,7 @@ def test_services_are_slower_than_a_database_and_only_locks_hide_half_an_order()
     }  # fmt: skip
     crowded = df[df["part"] == "contention"].set_index("way")["orders_s"]
     assert crowded["2PC"] < crowded["saga"] < crowded["one database"]
-    answer = small.concluded(name, result).answer
-    assert "Keep the data in one database" in answer and "2PC had the lowest latency and never showed half" in answer
+    assert small.concluded(name, result).answer.startswith("Choose way one database")
 
 
 @pytest.mark.long

@@ -12,8 +12,7 @@ pytestmark = pytest.mark.long
 
 def test_only_a_setting_that_promises_no_loss_and_survives_a_replica_is_chosen() -> None:
     result = small.run(SYNC, "setting=async,any-1-of-1,any-1-of-2", "placement=three-zones", "fault=cut,replica-down")
-    answer = small.concluded(SYNC, result).answer
-    assert answer.startswith("Choose any-1-of-2: ") and "under 1 of the 3 settings" in answer
+    assert small.leader(small.concluded(SYNC, result)) == {"setting": "any-1-of-2"}
 
 
 def test_a_timeout_that_few_trials_survive_by_luck_is_not_named() -> None:
