@@ -235,9 +235,8 @@ def decide(
         aside[group] = sorted([*aside[group], *bad], key=lambda name: name in unresolved[group])
     entries = {group: _entry(group, seen[group], aside.get(group, ()), counting, ranking, goal) for group in groups}
     for group, bounds in unresolved.items():
-        entries[group] = replace(
-            entries[group], unresolved=[*bounds], blind=any(each.blind for each in bounds.values())
-        )
+        blind = any(each.blind for each in bounds.values())
+        entries[group] = replace(entries[group], unresolved=[*bounds, *entries[group].unresolved], blind=blind)
     found = standing(entries, standard, strict=bool(goal.order), allows=allowed_harms)
 
     def causes(reasons: Mapping[Group, Reason]) -> dict[Group, Cause]:
@@ -325,6 +324,7 @@ def _entry(
         aside,
         final=[name for name in aside if is_final(name) or name in events],
         refuted=VIOLATION if seen[VIOLATION].hits and aside else "",
+        unresolved=[*goal.too_few_in(group)],
     )
 
 

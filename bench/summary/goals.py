@@ -130,6 +130,19 @@ class Goal:
         judged = ((each, *self.judged_by(each, trials)) for each in self.bounds)
         return {each.text: found for each, metric, own in judged if (found := open_bound(metric, each.limits, own))}
 
+    def too_few_in(self, group: Group) -> dict[str, int]:
+        """By its text, each bound on a share that a cell meets in too few trials, with the number that it takes.
+
+        The cases of one trial need not be independent, so it takes 50 trials to see a share of 2%.
+        """
+        found = {}
+        for bound in (each for each in self.bounds if each.limit > 0 and not each.more):
+            metric, trials = self.judged_by(bound, group)
+            needed = math.ceil(1 / bound.limit)
+            if metric.pooled and _met(bound, metric, trials) and len(metric.against_bounds(trials)) < needed:
+                found[bound.text] = needed
+        return found
+
     def broken_by(self, trials: Sequence[Result] | Group) -> list[str]:
         """Those of :meth:`missed_by` that the trials do not leave open."""
         return [text for text in self.missed_by(trials) if text not in self.open_in(trials)]

@@ -205,7 +205,7 @@ sweep = Sweep(
     budget_s=190.0,
     measure=measure,
     choose=("election_timeout_s",),
-    want="deposed <= 2%, silent <= 1%, then back_s",
+    want="deposed <= 2%, silent <= 2%, then back_s",
     shares=("deposed", "silent"),
     titles={
         "deposed": "stalls that cause an election",

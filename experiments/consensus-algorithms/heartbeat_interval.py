@@ -9,7 +9,6 @@ from __future__ import annotations
 import msgspec
 
 from bench.network.presets import network
-from bench.results.grid import show
 from bench.sweep import Sweep
 from bench.trial import Result, Trial
 from bench.trial.presets import leader_crash
@@ -62,7 +61,6 @@ sweep = Sweep(
         "messages_per_s": "rate of server messages",
         "recovered_s": "time from the crash to the next commit",
     },
-    stated=(f"Election timeouts are {show('election_timeout_s', TIMEOUT_S)}, without PreVote.",),
     axes={
         "loss": "Share of the messages that the network loses, from 0 to 1. Each is lost independently of the others.",
         "heartbeat_s": "Time between two heartbeats of the leader. A longer interval saves messages, but fewer lost "

@@ -182,7 +182,7 @@ sweep = Sweep(
     choose=("setting",),
     want="no may_lose, lost_s <= 0s, needs_replica_s <= 0s, then replicas, then zones_p99_s",
     titles={
-        "may_lose": "allows a loss",
+        "may_lose": "may lose",
         "lost_s": "writes lost",
         "needs_replica_s": "writes refused with a replica down",
         "replicas": "number of replicas",

@@ -70,7 +70,7 @@ FORWARD = {SHORT: 0.08, MIDDLE: 0.2, LONG: 0.7}
 REVERSED = {SHORT: 0.7, MIDDLE: 0.2, LONG: 0.08}
 
 
-def concluded(means: dict[Any, float], n: int = 30, **every: int) -> Conclusion:
+def concluded(means: dict[Any, float], n: int = 50, **every: int) -> Conclusion:
     """Of made-up trials. ``every`` says in one of how many the shortest timeout has a metric of 1 on the slow link."""
     rows = []
     for row in trials(means, n).to_dict("records"):
@@ -96,7 +96,7 @@ def test_cells_that_cannot_be_told_apart_are_not_chosen_between() -> None:
 
 
 def test_too_few_trials_choose_nothing() -> None:
-    found = concluded(FORWARD, n=2)
+    found = concluded(FORWARD, n=10)
     assert recommended(found) == () and "This assumes round trips of 1 ms to 20 ms" in found.answer
 
 
@@ -106,7 +106,7 @@ def test_a_timeout_that_disturbs_the_cluster_on_one_link_is_ruled_out_however_fa
 
 
 def test_a_timeout_that_may_disturb_the_cluster_gives_way_to_one_that_did_not() -> None:
-    found = concluded(FORWARD, deposed=30)
+    found = concluded(FORWARD, deposed=25)
     assert small.leader(found) == {"election_timeout_s": MIDDLE} and recommended(found) == ()
 
 

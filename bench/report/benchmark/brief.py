@@ -20,7 +20,16 @@ from .. import model
 from ..capacity import limit_text
 from ..cell_names import nodes_down
 from ..numbers import estimate_text, value_text
-from .table import axis_columns, harmless_cell, legend_of, metric_cell, shares_note, shown_rows, verdict_cell
+from .table import (
+    axis_columns,
+    harmless_cell,
+    is_harmless,
+    legend_of,
+    metric_cell,
+    shares_note,
+    shown_rows,
+    verdict_cell,
+)
 
 WIDTH = 100
 MOST_METRICS = 4
@@ -124,9 +133,10 @@ def _fields(summary: Summary) -> list[_Field]:
     found += [_Field(each.title, {group: metric_cell(each, group) for group in groups}, each) for each in relevant]
     if any(each.capacity for each in trials):
         found.append(field("limit", lambda group: Cell(limit_text(group.trials))))
-    for heading, texts in differing_promises(groups).items():
+    # A script has chosen the columns of its settings, and the answer names a promise that the leader lacks.
+    for heading, texts in () if summary.of_settings else differing_promises(groups).items():
         found.append(_Field(heading, dict(zip(groups, map(Cell, texts), strict=True)), of_setting=True))
-    if model.ran(trials) and not any(each.harm for each in measures):
+    if is_harmless(trials, measures):
         # That harm could hide in only some of the cells is not worth a column.
         found += [each for each in [field("harm", harmless_cell)] if each.equal or len(groups) == 1]
     if model.judged(trials) or any(each.error for each in trials):

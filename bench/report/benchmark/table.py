@@ -48,7 +48,7 @@ def scores_of(
     trials = [each for group in groups for each in group.trials]
     if any(each.capacity for each in trials):
         columns.append(("limit", [Cell(limit_text(group.trials)) for group in groups]))
-    if model.ran(trials) and not any(measure.harm for measure in measures):
+    if is_harmless(trials, measures):
         columns.append(("harm", [harmless_cell(group) for group in groups]))
     if model.judged(trials) or any(each.error for each in trials):
         columns.append(("verdict", [verdict_cell(group, measures) for group in groups]))
@@ -100,6 +100,11 @@ def shown_rows(groups: Sequence[Group], measures: Sequence[Measure], chosen: Col
 def _may_hide(group: Group) -> set[str]:
     """The harms whose counts are only lower bounds."""
     return {name for trial in group.trials for name, each in trial.harm.items() if each.at_least}
+
+
+def is_harmless(trials: Sequence[Result], measures: Sequence[Measure]) -> bool:
+    """Whether a table may say that there was no harm. A harm that the goal allows has no column, but did happen."""
+    return model.ran(trials) and not any(each.harm for each in measures) and not any(each.harmful for each in trials)
 
 
 def harmless_cell(group: Group) -> Cell:

@@ -77,10 +77,21 @@ def test_a_share_is_taken_over_all_trials_and_named_by_its_title() -> None:
     assert 'nodes 1 missed "jobs run twice" <= 5% (10%)' in said
 
 
+def test_a_small_share_is_not_shown_by_a_few_lucky_trials() -> None:
+    def said(trials: int) -> str:
+        cells = (cell(outage, n=trials, figures={"bad": 0.0}) for outage in (0.1, 0.3))
+        return answer(by_nodes(*cells, want="bad <= 10%, then outage", shares=("bad",)))
+
+    assert said(9).startswith("Undecided between nodes 1 and 2: it takes at least 10 trials per cell to show bad")
+    assert said(10).startswith("Choose nodes 1")
+
+
 def test_an_allowed_harm_counts_against_no_setting() -> None:
     cells = cell(0.1, harm=STALE), cell(0.3, harm=FRESH)
     assert answer(by_nodes(*cells, want="outage")).startswith("Choose nodes 2")
     assert answer(by_nodes(*cells, want="allow stale reads, then outage")).startswith("Choose nodes 1")
+    allowed = by_nodes(cells[0], cell(0.3, harm=STALE), want="allow stale_reads, then outage", choose=("nodes",))
+    assert "no harm" not in opening(allowed, "", None).text()
     with pytest.raises(UsageError, match=r"harm in --want.*stale_reads"):
         goal_of("allow stale_read, then outage")
 
