@@ -67,6 +67,9 @@ def _state(trial: Result, since_s: float, until_s: float) -> str:
         return RECOVERS
     if every_kind or trial.spec.workload.closed or _others_were_served(trial, waits[0], until_s):
         return PARTLY
+    # Only the longest wait of each kind is stored. If the other's is about as long, that kind may have waited too.
+    if (other := reads if waits[0] is writes else writes) and 2 * other.length_s > waits[0].length_s:
+        return PARTLY
     return READS_ONLY if lasts(writes) else WRITES_ONLY
 
 

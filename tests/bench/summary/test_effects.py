@@ -115,6 +115,15 @@ def test_the_state_of_the_service(protocol: str, fault: str, options: dict[str, 
     assert service_of(Group({}, "sim", (trial.result,))) == state
 
 
+@pytest.mark.parametrize("phi_threshold", [1, 12])
+def test_a_few_slow_requests_of_one_kind_do_not_stop_that_kind(phi_threshold: int) -> None:
+    faults = ["crash n5 at 500ms", "pause n4 at 4s for 500ms"]  # both hold up reads and writes of some keys
+    given = {"nodes": 5, "rate": 100, "duration": 6, "latency": "lognormal(5ms,0.5)", "invariants": False}
+    param = {"phi_threshold": phi_threshold, "token_seed": "per-trial"}
+    trial = bench.run_trial("leaderless", fault=faults, param=param, seed=1, **given)
+    assert service_of(Group({}, "sim", (trial.result,))) in ("serves in part", "recovers")
+
+
 @pytest.mark.parametrize(("replicas", "share"), [(1, 1 / 4), (3, 3 / 4)])
 @pytest.mark.parametrize("latency", ["1ms", "20ms"])
 def test_a_fourth_node_takes_its_share_of_the_keys(replicas: int, share: float, latency: str) -> None:
