@@ -23,6 +23,7 @@ from ..trial.params import largest
 from ..trial.presets import axis_preset
 from ..units import NS_PER, check_seconds, format_duration, parse_duration, seconds
 from ..units import listed as listed
+from .ranges import generated
 
 Point = dict[str, Any]
 Build = Callable[..., Trial]
@@ -345,6 +346,8 @@ def override(grid: Mapping[str, Sequence[Any] | str], overrides: Iterable[str]) 
         if listed.strip().startswith("@"):
             changed[name] = list(axis_preset(listed.strip(), grid[name][0]))
             continue
+        if any(generated(piece) for piece in _pieces(listed) if piece not in grid[name]):
+            listed = ",".join(split(listed))
         if name.endswith("_s"):
             check_seconds(name, listed, largest(*grid[name]))
         changed[name] = [_value(name, part, grid[name][0]) for part in _listed(listed, grid[name])]
@@ -352,7 +355,14 @@ def override(grid: Mapping[str, Sequence[Any] | str], overrides: Iterable[str]) 
 
 
 def split(text: str) -> list[str]:
-    """The values between commas. A comma in brackets, as in ``lognormal(2ms, 0.5)``, is part of a value."""
+    """The values between commas. A comma in brackets, as in ``lognormal(2ms, 0.5)``, is part of a value.
+
+    A range with a step stands for the values that it generates (:mod:`.ranges`).
+    """
+    return [value for piece in _pieces(text) for value in generated(piece) or [piece]]
+
+
+def _pieces(text: str) -> list[str]:
     values, depth = [""], 0
     for piece in re.split(r"([(),])", text):
         depth += (piece == "(") - (piece == ")")
