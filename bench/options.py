@@ -26,6 +26,7 @@ DECIDE_HELP = (
     "Race the settings: add trials to those that are not ruled out, until the answer is decided or equal, or the "
     "budget (by default 600 s) is spent. --seeds is then the first round."
 )
+NO_DECIDE_HELP = "Do not race, although the script asks for it."
 WANT_HELP = "What to choose a setting by, such as 'p99 <= 50ms, then outage'. Exit code 4 if none meets it."
 
 
@@ -49,6 +50,12 @@ def joined_values(words: Iterable[str]) -> tuple[str, ...]:
         else:
             found.append(word)
     return tuple(found)
+
+
+def names(given: str | Sequence[str]) -> list[str]:
+    """The names in one or several lists with commas."""
+    lists = [given] if isinstance(given, str) else given
+    return [name.strip() for each in lists for name in each.split(",") if name.strip()]
 
 
 class SectionedOption(click.Option):
@@ -211,6 +218,7 @@ _TUNING = (
         help="Race the finalists: add fresh seeds to those that are not ruled out, until the answer is decided or "
         "equal, or the budget is spent.",
     ),
+    option("Size", "--no-decide", is_flag=True, help=NO_DECIDE_HELP),
     option(
         "Size",
         "--budget",

@@ -72,17 +72,29 @@ def plot(
     Raises:
         UsageError: an axis or a metric does not exist, or this kind of plot cannot show it.
     """
-    from .cli.plot import names, sweep_of
+    from .cli.plot import sweep_of
     from .report.plotting import paper
-    from .report.plotting.request import Request, requested
-    from .report.plotting.styling import Styling
+    from .report.plotting.request import request_of, requested
 
     if not runs:
         raise UsageError("there is nothing to plot: give the result of a sweep, or its folder")
     inches = paper.inches(width)
-    y_label, y_limits, y_scale = ([each] if isinstance(each, str) else each for each in (y_label, y_limits, y_scale))
-    styling = Styling(x_label, y_label, x_limits, y_limits, x_scale, y_scale, labels or {})
-    request = Request(kind, x, names(y), names(by), where or {}, statistic, step, styling)
+    request = request_of(
+        kind=kind,
+        x=x,
+        y=y,
+        by=by,
+        where=where,
+        statistic=statistic,
+        step=step,
+        x_label=x_label,
+        y_label=y_label,
+        x_limits=x_limits,
+        y_limits=y_limits,
+        x_scale=x_scale,
+        y_scale=y_scale,
+        labels=labels,
+    )
     figure = paper.paper_figure(requested(sweep_of(runs), request), inches)
     if out is not None:
         paper.save(figure, local_path(out))

@@ -7,9 +7,8 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from . import limits
-from .errors import UsageError, unknown_name
-from .python.values import REGIONS, as_typed, axis_values, param_text
+from .errors import unknown_name
+from .python.values import axis_values, typed_options, typed_range
 
 if TYPE_CHECKING:
     from protocols.family import Family
@@ -61,7 +60,7 @@ def run_study(
     Raises:
         UsageError: the study, a value or an option is invalid.
     """
-    from .cli.trial_options import OPTIONS, converted
+    from .cli.trial_options import OPTIONS
     from .cli.tune_target import chosen
     from .results.mirror import folder_for
     from .sweep.preparing import script_name, typed_name
@@ -74,28 +73,14 @@ def run_study(
     folder = None if out is None else folder_for(out)
     how = TuneOptions(want=want, runtime=runtime, address=address, out=folder, plain=True)
     how = replace(how, decide=decide, budget_s=budget)
-    how = replace(how, settings=[f"{name}={_typed(name, value)}" for name, value in (values or {}).items()])
+    how = replace(how, settings=[f"{name}={typed_range(name, value)}" for name, value in (values or {}).items()])
     conditions = {name: list(axis_values(name, each)) for name, each in (across or {}).items()}
-    how = replace(how, across=[f"{name}={_typed(name, each)}" for name, each in conditions.items()])
+    how = replace(how, across=[f"{name}={typed_range(name, each)}" for name, each in conditions.items()])
     how = replace(how, wait_s=wait, floor=floor, **{name: options.pop(name) for name in _SEARCH if name in options})
-    written = {name: converted(name, as_typed(name, value)) for name, value in options.items() if value is not None}
     names = study if isinstance(study, Sequence) and not isinstance(study, str) else [study]
-    declared, how, script = chosen(names, written, how)
+    declared, how, script = chosen(names, typed_options(options), how)
     how = replace(how, script="" if script is None else typed_name(script))
     result, folder = tune(declared, how, "" if script is None else script_name(script))
     if result.finished:
         write_report(result, folder)
     return StudyRun(result, folder)
-
-
-def _typed(name: str, value: Any) -> str:
-    """A range, choices or one value as they would be typed."""
-    limits.check_depth(value, name)
-    if isinstance(value, list | range):
-        choices = limits.CANDIDATES.listed(value, f"{name} has too many values")
-        return ",".join(_typed(name, as_typed(name, each) if name in REGIONS else each) for each in choices)
-    if isinstance(value, tuple):
-        if len(value) != 2:
-            raise UsageError(f"{name}={value} is not a range: give (low, high), or a list of choices")
-        return "..".join(_typed(name, each) for each in value)
-    return param_text(as_typed(name, value))

@@ -17,6 +17,7 @@ from ..faults.placeholders import FAULT
 from ..network.measured import file_of
 from ..results.grid import UNUSED, listed
 from ..results.grid import split as split
+from ..results.ranges import check_stepless
 from ..sweep.faults import FaultAxes
 from ..trial import Trial
 from ..trial.capacity import MAX, RATE
@@ -30,7 +31,7 @@ from .alike import cell_trial
 from .build import DURATION_WITH_FAULTS, NO_NEMESIS, RunOptions, duration_of
 from .input_notes import input_notes
 from .systems import DURATION, default_nodes, for_system, is_system, random_faults
-from .trial_options import OPTIONS, converted
+from .trial_options import OPTIONS, converted, with_rivals
 from .variants import Variant
 
 PROTOCOL = "protocol"
@@ -169,11 +170,15 @@ class Subject:
             check_units(family, [f"{name}={text}"])
             if self.ratio(name, protocol) is not None and re.fullmatch(r"\d*\.?\d[\w-]*", text):
                 return parse_param(family, f"{name}={text}..{text}")[1][0]
-            value = parse_param(family, f"{name}={text}")[1]
+            try:
+                value = parse_param(family, f"{name}={text}")[1]
+            except UsageError:
+                if self.ratio(name, protocol) is None:
+                    check_stepless(name, text)
+                raise
             return "none" if value is None else value  # pandas would take None for a missing value
         option = self._option(name)
-        if re.fullmatch(r"[\d.]*\d\.\.[\d.]+", text):
-            raise UsageError(f"{name}={text} is a range: list the values, as in {name}={text.replace('..', ',')}")
+        check_stepless(name, text)
         if option == RATE and text == MAX:
             return MAX
         if name.endswith("_s"):
@@ -201,18 +206,38 @@ class Subject:
         for label, variant in self.variants.items():
             try:
                 alone = Subject((variant.protocol,))
-                found[label] = {name: alone._setting(name, text) for name, text in variant.settings.items()}
+                values = {name: alone._setting(name, text) for name, text in variant.settings.items()}
             except UsageError as error:
                 raise UsageError(f"variant {label}: {error}") from None
+            found[label] = {self._renamed(name, alone): value for name, value in values.items()}
         return found
 
+    def _renamed(self, name: str, alone: Subject) -> str:
+        """The name that an axis of one protocol has here, where another may have a parameter of the same name."""
+        if name not in alone.varied:
+            return name
+        plain = name.removeprefix(LOAD)
+        return LOAD + plain if plain in self.parameters else plain
+
     def _setting(self, name: str, text: str) -> Any:
-        if name == FAULT or (name in self.varied and name not in variants.OPTIONS):
-            raise UsageError(
-                f"{name} is a condition, which all variants must share: give it as an axis or as an option. "
-                f"A variant may set parameters, {listed(variants.OPTIONS)}"
-            )
+        if name == FAULT or (name, text) == (RATE, MAX):
+            shared = "faults" if name == FAULT else "search for the capacity"
+            raise UsageError(f"all variants share the {shared}: give {name}={text} as an axis")
         return self.value(name, text)
+
+    @cached_property
+    def unequal_conditions(self) -> list[str]:
+        """The options of the load and the network that variants give different values."""
+        given: dict[str, dict[str, Any]] = {}
+        for label, settings in self._settings.items():
+            for name, value in settings.items():
+                if name in self.varied and name not in variants.OPTIONS:
+                    given.setdefault(self.varied[name], {})[label] = value
+        return [
+            option
+            for option, values in given.items()
+            if len({values.get(each, self.options.get(option)) for each in self.protocols}) > 1
+        ]
 
     def check_variants(self, axes: Iterable[str]) -> None:
         """Raise :class:`UsageError` if a variant is invalid, or sets what an axis varies."""
@@ -223,7 +248,9 @@ class Subject:
                     raise UsageError(f"{name} is an axis, and the variant {label} sets it too: leave one of them out")
 
     def _field(self, name: str, protocol: str) -> str:
-        """The parameter of which this name may be an alias."""
+        """The parameter of which this name may be an alias, or the flag of the option that it sets."""
+        if name in self.varied:
+            return OPTIONS[self.varied[name]].opts[0]
         return self._families[protocol].aliases.get(name, name)
 
     def ratio(self, name: str, protocol: str) -> float | None:
@@ -260,7 +287,11 @@ class Subject:
     def notes(self, grid: Mapping[str, Sequence[Any]]) -> list[str]:
         """Sentences about the workloads and the files of latencies, among the options and these axes."""
         axes = [name for name in grid if name in self.varied and not self.varies_faults(name)]
-        return input_notes(self.options, {self.varied[name]: grid[name] for name in axes})
+        values = {self.varied[name]: list(grid[name]) for name in axes}
+        for name, value in (each for settings in self._settings.values() for each in settings.items()):
+            if name in self.varied:
+                values.setdefault(self.varied[name], []).append(value)
+        return input_notes(self.options, values)
 
     def trial(self, /, **point: Any) -> Trial:
         """The trial of the cell with these values (see :mod:`.alike`). ``protocol`` and ``seed`` may be among them.
@@ -277,7 +308,8 @@ class Subject:
             for text in given.pop("param", ())
             if self.applies(name := text.partition("=")[0].strip(), protocol) and self._field(name, protocol) not in own
         ]
-        given = {name: value for name, value in given.items() if name not in variants.OPTIONS or name not in own}
+        replaced = with_rivals(self.varied[name] for name in settings if name in self.varied)
+        given = {name: value for name, value in given.items() if name not in replaced}
         varied = {name: value for name, value in point.items() if not self.varies_faults(name)}
         for name, value in (settings | varied).items():
             if value == UNUSED or not self.applies(name, protocol):
@@ -287,12 +319,12 @@ class Subject:
             elif name in self.parameters:
                 params.append(f"{name}={_typed(name, self._widened(name, protocol, value))}")
             elif (option := self._option(name)) in given:
-                raise UsageError(f"{option} is given twice: leave out {name}= or {OPTIONS[option].opts[0]}")
+                raise UsageError(f"{option} is given twice: leave out the axis or the option {OPTIONS[option].opts[0]}")
             else:
                 given[option] = _typed(name, value) if name.endswith("_s") else value
         if not given.get("torture"):  # that draws its own parameters
             params += self._own_draws(protocol, params)
-        if any(self.varied.get(name) in FILES for name in varied) and not any(
+        if any(self.varied.get(name) in FILES for name in self._differing(varied)) and not any(
             file_of(given.get(name) or "") for name in FILES
         ):
             given.pop("trace_order", None)  # it is meant for the cells that have a file
@@ -300,10 +332,13 @@ class Subject:
         options = RunOptions(protocol=self.names[protocol], param=tuple(params), **given)
         return self._build(vars(options), self._sizes_differ(varied))
 
+    def _differing(self, axes: Iterable[str]) -> list[str]:
+        """These axes, and all that the variants set."""
+        return [*axes, *(name for settings in self._settings.values() for name in settings)]
+
     def _sizes_differ(self, axes: Iterable[str]) -> bool:
         """Whether the cells may differ in their servers: by an axis, a variant, or the default of a real system."""
-        names = (*axes, *(name for settings in self._settings.values() for name in settings))
-        if any(self.varied.get(name) in ("nodes", "server_regions") for name in names):
+        if any(self.varied.get(name) in ("nodes", "server_regions") for name in self._differing(axes)):
             return True
         return "nodes" not in self.options and len(set(map(default_nodes, self.names.values()))) > 1
 

@@ -10,6 +10,7 @@ import click
 
 from ..errors import UsageError
 from ..options import LOCAL_PATH, option, verb
+from ..options import names as names
 
 if TYPE_CHECKING:
     from ..sweep import SweepResult
@@ -44,12 +45,6 @@ Examples:
   bench plot latest --kind time --y throughput --by region --step 500ms --x-limits 2..8
   bench plot before after --kind cdf --y outage --out outages.pdf
 """
-
-
-def names(given: str | Sequence[str]) -> list[str]:
-    """The names in one or several lists with commas."""
-    lists = [given] if isinstance(given, str) else given
-    return [name.strip() for each in lists for name in each.split(",") if name.strip()]
 
 
 def sweep_of(runs: Sequence[str | Path | SweepResult]) -> SweepResult:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -15,6 +14,7 @@ from ..options import (
     DECIDE_HELP,
     EXPLAIN_HELP,
     FULL_TABLE_HELP,
+    NO_DECIDE_HELP,
     NUMBER,
     WANT_HELP,
     SectionedCommand,
@@ -38,8 +38,9 @@ combination of values is a cell, and by default gets 3 trials on actors. --seeds
 simulates instead, and --seeds together with --live does both. The options of the trial, its faults, its load and its
 network are those of 'bench run', and apply to every cell.
 
-SCRIPT is a file, or a name that 'bench list sweeps' prints. KEY=V1,V2 replaces the values of an axis of its grid. Of
-the options of 'bench run', a script takes only --fault.
+SCRIPT is a file, or a name that 'bench list sweeps' prints. KEY=V1,V2 replaces the values of an axis of its grid. A
+script that uses Sweep.of takes all these options and axes, which replace its own. One with its own trial function takes
+only --fault of the options of 'bench run'.
 
 \b
 Examples:
@@ -54,9 +55,12 @@ Examples:
   bench sweep election_timeout nodes=3 --seeds 200 --no-live
   bench sweep election_timeout --baseline runs/before
 """
-DETAILS = """--variant gives a label to a protocol with its own parameters, nodes, leader_region or server_regions.
-These replace what --param and the options give to all trials. The label is a value of the axis protocol, in tables,
-plots and frames.
+DETAILS = """An axis may be generated: nodes=3..9:2 is 3,5,7,9, and rate=100..800:x2 is 100,200,400,800. The ends may
+have units. range(3,10,2) leaves out its end, as in Python and Hydra.
+
+--variant gives a label to a protocol with its own values of any axes except faults. These replace what --param and the
+options give to all trials. The label is a value of the axis protocol, in tables, plots and frames. Variants that differ
+in their load or network are conditions, so none of them is recommended.
 
 A placeholder in --fault, such as {delay}, is an axis too. It may stand for the fault's kind, target, size, time or
 length, and a column of times is stored in seconds, as delay_s. The axis fault= takes whole faults, or none, and --fault
@@ -144,6 +148,7 @@ SHORT = short_help.ShortHelp(
     "the last cells.  [default: the script's; 3]",
 )
 @option("Size", "--decide", is_flag=True, help=DECIDE_HELP)
+@option("Size", "--no-decide", is_flag=True, help=NO_DECIDE_HELP)
 @option("Size", "--no-live", is_flag=True, help="Simulation only.")
 @option("Size", "--cells", type=int, help="Run only this many cells, from the first.  [default: all]")
 @option(
@@ -157,7 +162,7 @@ SHORT = short_help.ShortHelp(
     "Size",
     "--runtime",
     type=click.Choice(["sim", "ray"]),
-    help="Use only this runtime.  [default: ray for a protocol, both for a script]",
+    help="Use only this runtime.  [default: ray; both for a script with its own trial function]",
 )
 @option("Where", "--jobs", type=int, help="Trials that run in parallel.  [default: as many as there are CPUs for]")
 @option(
@@ -230,15 +235,14 @@ def command(script: str | None, overrides: tuple[str, ...], **given: Any) -> int
             listing.sections()
         return 0
 
-    from ..sweep import cli_run, execute
+    from ..sweep import execute, load
+    from ..sweep.preparing import script_name
     from .axes import assignments
-    from .sweep_from_arguments import protocol_sweep, script_faults, script_of
+    from .sweep_from_arguments import for_script, protocol_sweep, script_of
     from .variants import Variant
 
     beside = [*of_trials, *["variant"] * bool(variants)]
     path = None if given["protocol"] or not names else script_of(names[0], others=names[1:], trial_options=beside)
-    if path is not None and variants:
-        raise UsageError(f"--variant does not apply to the sweep {names[0]}, whose script makes the trials")
     if given["show_help"] or given["short_help"]:
         names = list(dict.fromkeys([*names, *(Variant.parse(each).protocol for each in variants)]))
         click.echo(_protocol_help(names) if path is None else _script_help(names[0], path))
@@ -247,7 +251,8 @@ def command(script: str | None, overrides: tuple[str, ...], **given: Any) -> int
     if path is None:
         return execute(*protocol_sweep(names, assignments(axes), of_trials, options, variants))
     words.remove(names[0])
-    return cli_run(names[0], tuple(words), replace(options, faults=script_faults(names[0], of_trials)))
+    sweep = load(path)
+    return execute(sweep, for_script(sweep, names[0], options, words, of_trials, variants), script_name(path), path)
 
 
 def _options(given: dict[str, Any]) -> Options:
@@ -290,6 +295,7 @@ def _options(given: dict[str, Any]) -> Options:
         show=given["show"],
         notes=given["note"],
         decide=given["decide"],
+        no_decide=given["no_decide"],
         explain=given["explain"],
         full_table=given["full_table"],
         began=command_start(),
@@ -302,7 +308,8 @@ def _script_help(script: str, path: Path) -> str:
     from ..sweep.scripts import load
 
     context, sweep = click.get_current_context(), load(path)
-    taken = [each for each in context.command.params if each.name == "fault" or each.name not in OPTIONS]
+    refused = {*OPTIONS, "variant"} - {"fault"} if sweep.origin is None else ()
+    taken = [each for each in context.command.params if each.name not in refused]
     options = context.make_formatter()
     SectionedCommand("sweep", params=taken).format_options(context, options)
     usage = f"Usage: bench sweep {script} [OPTIONS] [AXIS=VALUE,VALUE]..."

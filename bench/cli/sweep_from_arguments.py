@@ -57,7 +57,7 @@ def script_of(
         name: the first name on the command line.
         what: ``sweep`` or ``study``.
         others: the other names on the command line.
-        trial_options: the options of ``bench run`` that were given. A sweep script accepts only ``--fault``.
+        trial_options: the options of ``bench run`` that were given. Any but ``--fault`` selects the protocol.
 
     Raises:
         UsageError: the name is not that of a script, a protocol or a real system.
@@ -84,7 +84,7 @@ def script_of(
 
 
 def script_faults(name: str, trial_options: Mapping[str, Any]) -> tuple[str, ...]:
-    """Return the values of ``--fault``, the only option of ``bench run`` that a sweep script accepts.
+    """Return the values of ``--fault``, the only option of ``bench run`` that a script's trial function accepts.
 
     Raises:
         UsageError: another option of ``bench run`` was given.
@@ -97,6 +97,27 @@ def script_faults(name: str, trial_options: Mapping[str, Any]) -> tuple[str, ...
                 f"its --help lists the axes that NAME=VALUE changes"
             )
     return tuple(trial_options.get("fault", ()))
+
+
+def for_script(
+    sweep: Sweep,
+    name: str,
+    options: Options,
+    axes: Sequence[str],
+    trial_options: Mapping[str, Any],
+    variants: Sequence[str] = (),
+) -> Options:
+    """Return the options with all that a command line changes in a script's sweep. ``name`` is the script's.
+
+    Raises:
+        UsageError: the script has its own trial function, to which an option does not apply.
+    """
+    if sweep.origin is not None:
+        flags = [*arguments(dict(trial_options)), *(word for text in variants for word in (FLAG, text))]
+        return replace(options, overrides=(*axes, *flags))
+    if variants:
+        raise UsageError(f"{FLAG} does not apply to the sweep {name}, whose script makes the trials")
+    return replace(options, overrides=tuple(axes), faults=script_faults(name, trial_options))
 
 
 def protocol_sweep(
@@ -166,6 +187,7 @@ def protocol_sweep(
         live=LIVE,
         metric="p99_s",
         stated=[each.meaning for each in labelled.values()]
+        + [_unequal(subject.unequal_conditions)] * bool(subject.unequal_conditions)
         + [sentence for name in numeric for sentence in subject.lower_end(name)]
         + subject.reach(axes)
         + subject.notes(grid)
@@ -175,7 +197,7 @@ def protocol_sweep(
             ["bench", "sweep", *typed_names, *(f"{name}={text}" for name, text in axes.items()), *fixed]
         ),
         fixed=shlex.join([*(f"{name}=..." for name in sorted(axes)), *fixed]),
-        conditions=tuple(faults.grid),
+        conditions=(*faults.grid, *[PROTOCOL] * bool(subject.unequal_conditions)),
         variants=tuple(labelled),
     )
     if labelled:
@@ -183,6 +205,11 @@ def protocol_sweep(
     if MAX in grid.get(RATE, ()):
         sweep = _for_capacity(sweep, {*axes, *trial_options}, replace(options, runtime=runtime))
     return sweep, replace(options, runtime=runtime)
+
+
+def _unequal(options: Sequence[str]) -> str:
+    differing = listed([axis_title(name) for name in options])
+    return f"The variants differ in their {differing}, so each is a condition of its own, and not a setting to choose."
 
 
 def _check_distinct(subject: Subject, point: Mapping[str, Any]) -> None:

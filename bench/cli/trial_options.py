@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from typing import Any
 
 import click
@@ -23,6 +24,14 @@ OPTIONS: dict[str, click.Option] = {
     and (each.section in SECTIONS or each.name in CHECKS)
     and each.name not in OF_THE_VERB
 }
+RIVALS = ({"rate", "threads"}, {"skew", "zipf"}, {"network", "latency"})
+"""Options of which a trial takes only one."""
+
+
+def with_rivals(names: Iterable[str]) -> set[str]:
+    """All that these options replace, where they override others."""
+    given = set(names)
+    return given.union(*(rivals for rivals in RIVALS if rivals & given))
 
 
 def trial_options(command: click.Command) -> click.Command:

@@ -19,7 +19,7 @@ from ..tune.scripts import load
 from . import programs
 from .protocol_study import study_of
 from .sweep_from_arguments import script_of
-from .trial_options import OPTIONS
+from .trial_options import OPTIONS, arguments
 
 
 def chosen(
@@ -38,7 +38,10 @@ def chosen(
         script = script_of(first, "study", others=names[1:], trial_options=trial_options)
     study = first if script is None else load(script)
     if not isinstance(study, Study):
-        return _of_protocols(names, trial_options, options), replace(options, settings=(), across=()), None
+        return of_protocols(names, trial_options, options), replace(options, settings=(), across=()), None
+    if study.origin is not None:
+        words = (*map(str, names[1:]), *options.settings, *arguments(dict(trial_options)))
+        return study, replace(options, settings=words), script
     for name in trial_options:
         raise UsageError(
             f"{OPTIONS[name].opts[0]} does not apply to the study {study.name}, which makes its own trials: "
@@ -48,7 +51,12 @@ def chosen(
     return study, replace(options, settings=(*map(str, names[1:]), *options.settings)), script
 
 
-def _of_protocols(names: Sequence[Any], trial_options: Mapping[str, Any], options: TuneOptions) -> Study:
+def of_protocols(names: Sequence[Any], trial_options: Mapping[str, Any], options: TuneOptions) -> Study:
+    """The study of a command without a script.
+
+    Raises:
+        UsageError: a name, a value or an option is invalid.
+    """
     if trial_options.get("torture"):
         raise UsageError("--torture draws the parameters at random, so they cannot be tuned: use --nemesis for faults")
     runtime = options.runtime

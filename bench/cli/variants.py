@@ -15,7 +15,7 @@ from . import programs
 FLAG = "--variant"
 EXAMPLE = '"PV+CQ: raft pre_vote=true check_quorum=true"'
 OPTIONS = ("nodes", "leader_region", "server_regions")
-"""The options that a user chooses. The others are conditions, under which all variants must be compared alike."""
+"""The options that a user chooses. The others are conditions, so variants that differ in them are not ranked."""
 
 
 @dataclass(frozen=True)

@@ -8,9 +8,8 @@ from typing import TYPE_CHECKING, Any
 
 from .. import limits
 from ..errors import UsageError, unknown_name
-from ..units import format_duration
 from .trials import make_trial
-from .values import REGIONS, as_typed, axis_values, param_text
+from .values import axis_values, param_text, typed_axes, typed_options
 
 if TYPE_CHECKING:
     from protocols.family import Family
@@ -59,22 +58,22 @@ def run_sweep(
         variants: further values of the axis ``protocol``, as ``--variant`` takes them. ``sweep`` may then be ``[]``.
         decide: race the settings until the answer is decided or equal, as ``--decide``.
         budget: seconds in total; None: as the sweep says, or 600 with ``decide``.
-        options: of every trial, as in :func:`make_trial`. A script's sweep takes only ``fault``.
+        options: of every trial, as in :func:`make_trial`. A sweep with its own trial function takes only ``fault``.
 
     Raises:
         UsageError: the sweep or the grid is invalid.
     """
     from dataclasses import replace
 
-    from ..cli.sweep_from_arguments import protocol_sweep, script_faults, script_of
-    from ..cli.trial_options import OPTIONS, converted
+    from ..cli.sweep_from_arguments import for_script, protocol_sweep, script_of
+    from ..cli.trial_options import OPTIONS
     from ..results.mirror import folder_for
     from ..sweep import Options, Sweep, load
 
     for name in options:
         if name not in OPTIONS:
             raise unknown_name("option", name, [*OPTIONS, "seeds"])
-    written = {name: converted(name, as_typed(name, value)) for name, value in options.items() if value is not None}
+    written = typed_options(options)
     axes = {name: axis_values(name, values) for name, values in (grid or {}).items()}
     folder = None if out is None else folder_for(out)
     how = Options(seeds, live, runtime=runtime, jobs=jobs, address=address, out=folder, precision=precision, plain=True)
@@ -84,20 +83,18 @@ def run_sweep(
     beside = [*written, *["variant"] * bool(variants)]
     if isinstance(sweep, (str, Path)) and (path := script_of(sweep, trial_options=beside)) is not None:
         script, sweep = path.stem, load(path)
-    if isinstance(sweep, Sweep) and variants:
-        raise UsageError(f"variants do not apply to the sweep {sweep.name}, whose script makes the trials")
     if not isinstance(sweep, Sweep):
-        for name in axes.keys() & {"latency", "client_latency"}:  # numbers are seconds, as in make_trial
-            axes[name] = tuple(each if isinstance(each, str) else format_duration(each * 1e9) for each in axes[name])
-        for name in axes.keys() & REGIONS:
-            axes[name] = tuple(as_typed(name, each) for each in axes[name])
         names = sweep if isinstance(sweep, Sequence) and not isinstance(sweep, str) else [sweep]
-        typed = {name: ",".join(param_text(each) for each in values) for name, values in axes.items()}
-        sweep, how = protocol_sweep(names, typed, written, how, variants)
+        sweep, how = protocol_sweep(names, typed_axes(axes), written, how, variants)
         return sweep.run(how)
+    if sweep.origin is not None:
+        words = [f"{name}={text}" for name, text in typed_axes(axes).items()]
+        return sweep.run(for_script(sweep, sweep.name, how, words, written, variants), script)
+    if variants:
+        raise UsageError(f"variants do not apply to the sweep {sweep.name}, whose script makes the trials")
     # An axis that the script lacks may vary the faults. Otherwise the sweep refuses it.
     added = [f"{name}={','.join(map(param_text, values))}" for name, values in axes.items() if name not in sweep.grid]
-    how = replace(how, faults=script_faults(sweep.name, written), overrides=added)
+    how = for_script(sweep, sweep.name, how, added, written)
     return replace(sweep, grid={name: axes.get(name, own) for name, own in sweep.grid.items()}).run(how, script)
 
 

@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
+from numbers import Real
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from .. import limits
-
-if TYPE_CHECKING:
-    pass
+from ..errors import UsageError
+from ..units import format_duration
 
 _TIMES = ("duration", "warmup", "liveness", "nemesis_interval", "nemesis_length", "clock_offset")
 _NUMBERS = ("value_bytes", "bandwidth", "write_share", "conflict_share", "insert_share")
@@ -23,12 +23,14 @@ def as_typed(name: str, value: Any) -> Any:
     limits.check_depth(value, name)
     if name in ("param", "env") and isinstance(value, Mapping):
         return tuple(f"{key}={param_text(each)}" for key, each in value.items())
+    if name == "mix" and isinstance(value, Mapping):
+        return ",".join(f"{operation}={share}" for operation, share in value.items())
     if name in REGIONS and isinstance(value, Mapping):
         return "+".join(f"{region}:{count}" for region, count in value.items())
     if name in REGIONS and isinstance(value, list | tuple):
         return "+".join(map(str, value))
     if name in _REPEATED:
-        return tuple(map(str, (value,) if isinstance(value, str | Path) else value))
+        return tuple(map(str, axis_values(name, value)))
     if isinstance(value, Path):
         return str(value)
     if name in _NUMBERS and isinstance(value, str):
@@ -51,6 +53,45 @@ def param_text(value: Any) -> str:
 
 def axis_values(name: str, values: Iterable[Any]) -> tuple[Any, ...]:
     """The values of an axis; a single one need not be in a list."""
-    if isinstance(values, (str, int, float)):
+    if isinstance(values, str) or not isinstance(values, Iterable):
         return (values,)
     return tuple(limits.CELLS.listed(values, f"the axis {name} has too many values"))
+
+
+def typed_options(options: Mapping[str, Any]) -> dict[str, Any]:
+    """Options of ``bench run`` as the command line would hand them over. None stands for one that is not given."""
+    from ..cli.trial_options import converted
+
+    return {name: converted(name, as_typed(name, value)) for name, value in options.items() if value is not None}
+
+
+def typed_axes(grid: Mapping[str, Any]) -> dict[str, str]:
+    """The values of each axis as they would be typed.
+
+    Raises:
+        UsageError: an axis has no values, or too many.
+    """
+    typed = {}
+    for name, given in grid.items():
+        values = axis_values(name, given)
+        if not values:
+            raise UsageError(f"the axis {name} of the grid has no values")
+        if name in ("latency", "client_latency"):  # numbers are seconds, as in make_trial
+            values = tuple(format_duration(float(each) * 1e9) if isinstance(each, Real) else each for each in values)
+        if name in REGIONS:
+            values = tuple(as_typed(name, each) for each in values)
+        typed[name] = ",".join(map(param_text, values))
+    return typed
+
+
+def typed_range(name: str, value: Any) -> str:
+    """What a study searches, as it would be typed: a pair is a range, a list holds choices, and the rest is fixed."""
+    limits.check_depth(value, name)
+    if isinstance(value, list | range):
+        choices = limits.CANDIDATES.listed(value, f"{name} has too many values")
+        return ",".join(typed_range(name, as_typed(name, each) if name in REGIONS else each) for each in choices)
+    if isinstance(value, tuple):
+        if len(value) != 2:
+            raise UsageError(f"{name}={value} is not a range: give (low, high), or a list of choices")
+        return "..".join(typed_range(name, each) for each in value)
+    return param_text(as_typed(name, value))

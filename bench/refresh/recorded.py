@@ -10,6 +10,7 @@ from ..results.grid import Cell, Point, frozen
 from ..results.result import Options
 from ..sweep import Sweep, scripts
 from ..sweep.command import parse
+from ..sweep.origin import settled
 from ..sweep.published import Published, Ran
 from ..sweep.publishing import cell_at
 
@@ -49,6 +50,7 @@ class Recorded:
             options = parse(sweep, record.words[3:])
         except SystemExit:
             raise UsageError(f"the recorded command is invalid: {record.command}") from None
+        sweep, options = settled(sweep, options)
         sweep = sweep.under(options)
         grid = sweep.cells(options.overrides)[: options.cells]
         offered, absent = [cell.point for cell in grid], []

@@ -416,6 +416,7 @@ class Options:
         explain: a command also says where the time of requests went, as ``--explain``.
         full_table: a command prints every column of its table, as ``--full-table``.
         no_decide: do not race, even if the sweep asks for it.
+        changes: filled in for a sweep of ``Sweep.of``: the overrides and faults that were applied, as they were typed.
     """
 
     seeds: int | None = None
@@ -453,6 +454,7 @@ class Options:
     explain: bool = False
     full_table: bool = False
     no_decide: bool = False
+    changes: Sequence[str] = ()
 
 
 def __getattr__(name: str) -> Any:

@@ -44,12 +44,16 @@ from .executing import REPORT_S as REPORT_S
 from .executing import execute as execute
 from .executing import process_start as process_start
 from .faults import FaultAxes, of_script
+from .origin import Origin, settled, titled
 from .phases import Phases
+from .plots import check_plots
 from .preparing import check_cells, check_installed, check_resumed, check_rights, script_name, stated_by
 from .runtimes import as_asked, check_live
 from .skipping import skipped_of
 
 if TYPE_CHECKING:
+    from protocols.family import Family
+
     from ..trial.record import RunRecord
 
 
@@ -110,6 +114,8 @@ class Sweep:
         variants: for a sweep without a script, the values of the axis ``protocol`` that are labels of ``--variant``.
         want, show, decide: the defaults of the options of these names. The user's ``--want`` replaces ``want``, the
             metrics of ``--show`` follow those of ``show``, and ``--no-decide`` turns ``decide`` off.
+        plots: the plots that begin the report. Each is a dictionary with keyword arguments of :func:`bench.plot`.
+        origin: filled in by :meth:`of`.
     """
 
     name: str
@@ -148,6 +154,46 @@ class Sweep:
     want: str = ""
     show: Sequence[str] = ()
     decide: bool = False
+    plots: Sequence[Mapping[str, Any]] = ()
+    origin: Origin | None = field(default=None, repr=False, compare=False)
+
+    @staticmethod
+    def of(
+        protocols: str | Path | Family | Sequence[str | Path | Family],
+        grid: Mapping[str, Any] | None = None,
+        *,
+        variants: str | Sequence[str] = (),
+        want: str = "",
+        show: str | Sequence[str] = (),
+        decide: bool = False,
+        plots: Sequence[Mapping[str, Any]] = (),
+        note: str | Sequence[str] = (),
+        name: str = "",
+        question: str = "",
+        **options: Any,
+    ) -> Sweep:
+        """Declare the sweep that ``bench sweep PROTOCOL AXIS=VALUES --OPTION VALUE`` runs, in the same words.
+
+        It runs on actors by default. Whatever the command that runs the script names replaces the script's own.
+
+        Args:
+            protocols: a protocol, a real system, a file that declares one, or a ``Family``. A list compares several.
+            grid: maps each axis to a list of values, or to the text that would follow ``AXIS=``.
+            variants, want, show, decide, note: as ``--variant``, ``--want``, ``--show``, ``--decide`` and ``--note``.
+            plots: the plots that begin the report. Each is a dictionary with keyword arguments of :func:`bench.plot`.
+            name: by default, that of the script's file.
+            question: by default, the first paragraph of the script's docstring.
+            options: those of every trial, as in :func:`bench.make_trial`, such as ``rate``, ``latency``, ``fault`` and
+                ``param``. Also ``seeds``, ``live``, ``runtime``, ``precision``, ``budget``, ``service``, ``jobs``,
+                ``address``, ``wait``, ``floor``, ``evidence_mb``, ``fail_on_harm``, ``explain`` and ``full_table``.
+
+        Raises:
+            UsageError: an argument is invalid.
+        """
+        from ..python.scripts import sweep_of
+
+        own = {"variants": variants, "want": want, "show": show, "decide": decide, "plots": plots, "note": note}
+        return sweep_of(protocols, grid, own | {"name": name, "question": question}, options)
 
     @property
     def runs(self) -> str:
@@ -206,7 +252,8 @@ class Sweep:
         Raises:
             UsageError: an override or a cell is invalid.
         """
-        return self._expand_grid(overrides)[0]
+        sweep, options = settled(self, Options(overrides=overrides))
+        return sweep._expand_grid(options.overrides)[0]
 
     def _expand_grid(self, overrides: Sequence[str]) -> tuple[list[Cell], tuple[Skipped, ...]]:
         """Return the cells, and the combinations that the protocol refuses. Fault axes vary fastest."""
@@ -257,7 +304,8 @@ class Sweep:
         Raises:
             UsageError: there are no cells, or they or the options are invalid.
         """
-        return self._plan(options)[:2]
+        sweep, options = settled(self, options)
+        return sweep._plan(options)[:2]
 
     def _plan(self, options: Options) -> tuple[list[Cell], Options, tuple[Skipped, ...]]:
         """Like :meth:`planned`, but also return the combinations that are skipped."""
@@ -272,6 +320,7 @@ class Sweep:
             if not cells:
                 raise UsageError("none of these cells has live trials: leave out --runtime ray")
         self._check_trial_limit(cells, options)
+        check_plots(self, cells)
         if options.live:
             check_live(cells)
         return calibrated(cells, self.calibration(options)), options, skipped
@@ -315,7 +364,7 @@ class Sweep:
         """
         if options.resolved:
             return options
-        options = replace(options, decide=options.decide or (self.decide and not options.no_decide))
+        options = replace(options, decide=(options.decide or self.decide) and not options.no_decide)
         seeds = self.seeds if options.seeds is None else options.seeds
         live = self.live if options.live is None else options.live
         own_budget = race.BUDGET_S if options.decide else self.budget_s
@@ -356,6 +405,9 @@ class Sweep:
         Raises:
             UsageError: the sweep or an option is invalid. Nothing was started or written.
         """
+        if self.origin is not None:
+            sweep, options = settled(self, options or Options())
+            return sweep.run(options, script)
         cells, options, skipped = self._plan(options or Options())
         calibration, with_faults = self.calibration(options), self.under(options)
         fixed = self.fixed or shlex.join(word for fault in options.faults for word in ("--fault", fault))
@@ -415,7 +467,7 @@ class Sweep:
         own = [self.show] if isinstance(self.show, str) else self.show
         names = [name.strip() for each in (*own, *options.show) for name in each.split(",")]
         if self.measure is None and self.compute is None:
-            return tuple(dict.fromkeys(map(column_of, names)))
+            return tuple(dict.fromkeys(column_of(name, "metric in --show") for name in names))
         return tuple(dict.fromkeys(names))  # these may be the script's own metrics, which are not known yet
 
     def _precision(self, options: Options) -> Precision | None:
@@ -430,8 +482,9 @@ class Sweep:
         from .command import parse
 
         script = script_name(Path(sys.argv[0]))
-        options = parse(self, sys.argv[1:] if argv is None else argv)
-        return execute(self, replace(options, began=options.began or process_start()), script, Path(sys.argv[0]))
+        sweep = titled(self, sys.modules["__main__"])
+        options = parse(sweep, sys.argv[1:] if argv is None else argv)
+        return execute(sweep, replace(options, began=options.began or process_start()), script, Path(sys.argv[0]))
 
 
 def _write_partial_report(result: SweepResult) -> None:

@@ -13,7 +13,7 @@ from .. import limits, waiting
 from ..errors import UsageError
 from ..execution.parallel_live import WAITING
 from ..literal import escaped_output
-from ..options import DECIDE_HELP, EXPLAIN_HELP, FULL_TABLE_HELP, WANT_HELP, joined_values
+from ..options import DECIDE_HELP, EXPLAIN_HELP, FULL_TABLE_HELP, NO_DECIDE_HELP, WANT_HELP, joined_values
 from ..results.mirror import fetched, folder_for
 from ..results.result import Options
 from .explain import axes_help
@@ -57,7 +57,11 @@ def parse(sweep: Sweep, argv: Sequence[str]) -> Options:
 
     @click.command(
         help=_help(sweep),
-        context_settings={"help_option_names": ["-h", "--help"], "max_content_width": 100},
+        context_settings={
+            "help_option_names": ["-h", "--help"],
+            "max_content_width": 100,
+            "ignore_unknown_options": sweep.origin is not None,  # those of bench run are among its overrides
+        },
     )
     @click.argument("overrides", nargs=-1, metavar="[AXIS=VALUE,VALUE]...")
     @click.option("--seeds", type=int, help=f"Exact number of simulated trials per cell. [default: {sweep.seeds}]")
@@ -68,6 +72,7 @@ def parse(sweep: Sweep, argv: Sequence[str]) -> Options:
     )
     @click.option("--live", type=int, help=f"Live trials per cell. [default: {sweep.live}]")
     @click.option("--decide", is_flag=True, help=DECIDE_HELP)
+    @click.option("--no-decide", is_flag=True, help=NO_DECIDE_HELP)
     @click.option("--no-live", is_flag=True, help="Simulation only.")
     @click.option("--cells", type=int, help="Run only this many cells, from the first. [default: all]")
     @click.option(
@@ -110,6 +115,7 @@ def parse(sweep: Sweep, argv: Sequence[str]) -> Options:
         precision: float | None,
         live: int | None,
         decide: bool,
+        no_decide: bool,
         no_live: bool,
         cells: int | None,
         budget: float | None,
@@ -164,6 +170,7 @@ def parse(sweep: Sweep, argv: Sequence[str]) -> Options:
                 show=show,
                 notes=note,
                 decide=decide,
+                no_decide=no_decide,
                 explain=explain,
                 full_table=full_table,
             )

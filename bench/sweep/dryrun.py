@@ -14,6 +14,7 @@ from ..results.result import Options
 from ..results.searches import is_search
 from ..units import plural
 from .capacity import expected_probes
+from .origin import settled
 from .preparing import estimate_s
 from .probes import LIVE_S
 
@@ -25,6 +26,7 @@ def dry_run(sweep: Sweep, options: Options) -> None:
     """Print the cells, their number and about how long they will take."""
     from ..run import own_commands
 
+    sweep, options = settled(sweep, options)
     cells, options, skipped = sweep._plan(options)
     commands = {cell.label: own_commands(cell.template) for cell in cells}
     seeds, live = options.seeds or 0, options.live or 0

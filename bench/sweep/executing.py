@@ -24,7 +24,6 @@ from ..errors import (
 from ..execution.runner import stop_on_sigterm
 from ..explanation import beside_a_result, check_explainable, explain_sweep
 from ..literal import escaped_output
-from ..report.conclusions import concluded
 from ..results import mirror
 from ..results.result import Options
 from ..summary import summarize
@@ -32,7 +31,9 @@ from ..units import were
 from . import publishing
 from .dryrun import dry_run
 from .explain import refusal
+from .origin import in_its_words, settled
 from .phases import how_to_resume, stopped_before_report
+from .plots import conclusion_of
 from .preparing import typed_name
 
 if TYPE_CHECKING:
@@ -55,11 +56,13 @@ def process_start() -> float:
 def execute(sweep: Sweep, options: Options, script: str = "", path: Path | None = None) -> int:
     """Run a sweep, print its answer and write its report. Return the exit code, which is 130 after Ctrl-C."""
     try:
-        echo(options.overrides, sweep.files, sweep.grid)
-        if options.dry_run:
-            dry_run(sweep, options)
-            return EXIT_VALID
-        return _execute(sweep.under(options), options, script, path)
+        with in_its_words(sweep, _typed_flags(options)):
+            sweep, options = settled(sweep, options)
+            echo(options.overrides, sweep.files, sweep.grid)
+            if options.dry_run:
+                dry_run(sweep, options)
+                return EXIT_VALID
+            return _execute(sweep.under(options), options, script, path)
     except UsageError as error:
         print(f"bench: {refusal(error, script)}", file=sys.stderr)
         return 2
@@ -69,6 +72,12 @@ def execute(sweep: Sweep, options: Options, script: str = "", path: Path | None 
         return EXIT_HARNESS
     except OSError as error:
         return storage_exit(error)
+
+
+def _typed_flags(options: Options) -> list[str]:
+    """The words of the command line that may have replaced a script's arguments."""
+    flags = {"--fault": options.faults, "--want": options.want, "--show": options.show, "--runtime": options.runtime}
+    return [*options.overrides, *(flag for flag, value in flags.items() if value)]
 
 
 def _execute(sweep: Sweep, options: Options, script: str, path: Path | None) -> int:
@@ -92,7 +101,7 @@ def _execute(sweep: Sweep, options: Options, script: str, path: Path | None) -> 
         folder = mirror.shown(result.folder)
         print(f"stopped: {were(len(result.rows), 'trial')} kept; to resume, run the same command with --out {folder}")
         return EXIT_INTERRUPTED
-    conclusion, problem = concluded(result, sweep.conclude)
+    conclusion, problem = conclusion_of(sweep, result)
     broken = [sentence for threshold in sweep.thresholds for sentence in threshold.broken_by(result)]
     left_open = [sentence for threshold in sweep.thresholds for sentence in threshold.left_open_by(result)]
     for sentence in (*broken, *left_open):

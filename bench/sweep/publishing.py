@@ -17,7 +17,7 @@ import msgspec
 
 from ..errors import UsageError, unknown_name
 from ..provenance import ROOT
-from ..report.conclusions import alike_by, concluded
+from ..report.conclusions import alike_by
 from ..results.grid import Cell, Point, calibrated, describe
 from ..results.repeats import MOST_REPEATS, key_of
 from ..results.result import Options, SweepResult
@@ -25,7 +25,9 @@ from ..results.store import Description, Row, RunFolder
 from ..stats.machine import worth_repeating
 from ..trial import Trial
 from .digests import grid_digest, measure_digest, script_digest
+from .plots import conclusion_of
 from .published import ORIGIN, PROVENANCE, RESULTS, LiveTrials, Published, Ran, sample, write_basis, write_reference
+from .resuming import words_of
 from .runtimes import only_live
 
 if TYPE_CHECKING:
@@ -65,12 +67,12 @@ def target_of(script: Path | None, options: Options) -> Target:
     label = options.publish
     if label and not re.fullmatch(LABEL, label):
         raise UsageError(f"--publish-as {label!r} is invalid: use up to 61 letters, digits, dots, - and _")
-    if not label and (options.overrides or options.faults or options.cells is not None):
+    if not label and (options.overrides or options.changes or options.faults or options.cells is not None):
         raise UsageError(
             f"--publish is for the script's own grid: with other values, faults or --cells, give --publish-as LABEL, "
             f"which names the result {script.stem}-LABEL"
         )
-    _check_files(options.overrides, base)
+    _check_files([*options.overrides, *options.changes], base)
     section = script.parent.name if in_section else OWN_SECTION
     folder = base / RESULTS / section / (f"{script.stem}-{label}" if label else script.stem)
     _check_folder(folder, options)
@@ -93,7 +95,7 @@ def named_target(command: str, options: Options) -> Target:
 
 def target_for(sweep: Sweep, script: Path | None, options: Options) -> Target:
     """Where a sweep is published, with or without a script."""
-    return named_target(sweep.command, options) if sweep.command else target_of(script, options)
+    return named_target(sweep.command, options) if sweep.command and script is None else target_of(script, options)
 
 
 def folder_of(result: SweepResult, name: str) -> Path:
@@ -260,11 +262,12 @@ def gather(sweep: Sweep, options: Options, result: SweepResult, target: Target) 
     ran = result.description
     grid, cells = _cells(sweep, options, ran)
     trials = _trials(result, cells) if ran.searches is None else _probes(result)
-    words = shlex.split(sweep.command) or ["bench", "sweep", target.typed, *options.overrides]
+    words = words_of(target.typed, options) if target.script else shlex.split(sweep.command)
     for flag, values in (("--fault", options.faults), ("--show", options.show), ("--note", options.notes)):
         words += [word for value in values for word in (flag, value)]
     words += ["--want", options.want] * bool(options.want)
     words += _size(ran, cells, trials)
+    words += ["--no-decide"] * (sweep.decide and not ran.decide)
     words += ["--address", "auto"] * bool(options.address and not ran.seeds)  # a simulation is the same anywhere
     words += ["--cells", str(options.cells)] * (options.cells is not None)
     service = "default" if ran.calibration is None else "calibrated"
@@ -296,7 +299,7 @@ def write(publication: Publication, sweep: Sweep, folder: Path) -> None:
     from ..report.publication import write_files
 
     result, cells, trials = publication.result, publication.cells, publication.trials
-    conclusion, problem = concluded(result, sweep.conclude)
+    conclusion, problem = conclusion_of(sweep, result)
     if problem:
         raise UsageError(f"nothing is published, as {problem}")
     live = tuple(row for row in result.rows if row.result.runtime == "ray")

@@ -16,12 +16,12 @@ def command_of(command: str, options: Options) -> str:
     """
     if not command and not options.script:
         return ""
-    words = shlex.split(command) or ["bench", "sweep", options.script, *options.overrides]
+    words = words_of(options.script, options) if options.script else shlex.split(command)
     for flag, values in (("--fault", options.faults), ("--show", options.show), ("--note", options.notes)):
         words += [word for value in values for word in (flag, value)]
     given = {
         "--want": options.want or None,
-        "--runtime": None if command and options.runtime == "ray" else options.runtime,
+        "--runtime": None if not options.script and options.runtime == "ray" else options.runtime,
         "--seeds": options.seeds_asked,
         "--live": options.live_asked,
         "--precision": options.precision,
@@ -33,3 +33,8 @@ def command_of(command: str, options: Options) -> str:
     }
     words += [word for flag, value in given.items() if value is not None for word in (flag, str(value))]
     return shlex.join([*words, *["--no-floor"] * (not options.floor), *["--fail-on-harm"] * options.fail_on_harm])
+
+
+def words_of(script: str, options: Options) -> list[str]:
+    """The command that runs a script with the cells that these options give it."""
+    return ["bench", "sweep", script, *options.overrides, *options.changes]

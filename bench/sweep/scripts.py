@@ -19,6 +19,7 @@ from ..errors import UsageError, unknown_name
 from ..provenance import ROOT
 from ..results.result import Options
 from .api import Sweep, execute, process_start
+from .origin import titled
 from .preparing import script_name
 
 FOLDER = ROOT / "experiments"
@@ -142,7 +143,7 @@ def load(path: Path) -> Sweep:
             else "assign a bench.sweep.Sweep to the name sweep"
         )
         raise UsageError(f"the script {path} declares no sweep: {hint}")
-    return sweep
+    return titled(sweep, module)
 
 
 def declared(path: Path, what: str) -> object:

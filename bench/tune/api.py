@@ -22,6 +22,7 @@ from ..results import mirror
 from ..results.grid import axis_title, listed, show
 from ..results.lock import alone
 from ..results.store import RunFolder
+from ..sweep.origin import in_its_words, settled
 from ..sweep.phases import stopped_before_report
 from ..sweep.preparing import default_folder, typed_name
 from ..sweep.race import BUDGET_S
@@ -269,6 +270,7 @@ def tune(study: Study, options: TuneOptions | None = None, script: str = "") -> 
         UsageError: nothing was started or written.
     """
     options = options or TuneOptions()
+    study, options = settled(study, options)
     study = resolve(study, options)
     check(study, call=begun(study, options) is None)
     sitting = Tuning(study, options, script)
@@ -280,6 +282,8 @@ def _resume(study: Study, options: TuneOptions, script: str) -> str:
     if not study.command and not script:
         return ""
     words = shlex.split(study.command) or [options.script or script]
+    if study.command and options.script:  # the script would fill in its own goal and runtime, and not the folder's
+        words = [options.script, *options.changes, *_goal_and_runtime(study)]
     given = {"--jobs": options.jobs, "--address": options.address, "--wait": options.wait_s}
     words += [word for flag, value in given.items() if value is not None for word in (flag, str(value))]
     return shlex.join(["bench", "tune", *words, *["--no-floor"] * (not options.floor)])
@@ -287,8 +291,12 @@ def _resume(study: Study, options: TuneOptions, script: str) -> str:
 
 def _afresh(study: Study, options: TuneOptions) -> str:
     """The command that runs a study without a script again in a new folder; empty for any other study."""
-    words = ["--runtime", study.runtime, *["--want", study.want] * bool(study.want)]
-    return study.command and f"{_resume(study, options, '')} {shlex.join(words)}"
+    command = _resume(study, replace(options, script=""), "")
+    return study.command and f"{command} {shlex.join(_goal_and_runtime(study))}"
+
+
+def _goal_and_runtime(study: Study) -> list[str]:
+    return ["--runtime", study.runtime, *["--want", study.want] * bool(study.want)]
 
 
 def _unused(study: Study) -> tuple[str, ...]:
@@ -306,6 +314,7 @@ def _within(name: str, range_: Range) -> str:
 
 def dry_run(study: Study, options: TuneOptions) -> None:
     """Print what would be tried, and about how much that is."""
+    study, options = settled(study, options)
     study = resolve(study, options)
     check(study)
     points = study.points
@@ -353,6 +362,12 @@ def dry_run(study: Study, options: TuneOptions) -> None:
 @escaped_output()
 def execute(study: Study, options: TuneOptions, script: str = "", path: Path | None = None) -> int:
     """Run, report, and print the answer; return the exit code, which is 4 where nothing keeps the constraints."""
+    typed = [*options.settings, *["--want"] * bool(options.want), *["--across"] * bool(options.across)]
+    with in_its_words(study, typed):
+        return _execute(*settled(study, options), script, path)
+
+
+def _execute(study: Study, options: TuneOptions, script: str, path: Path | None) -> int:
     from . import publishing
     from .exports import write_report
     from .page import opening

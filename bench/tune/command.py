@@ -13,6 +13,7 @@ from ..errors import UsageError, storage_exit
 from ..literal import escaped_output
 from ..options import SectionedCommand, command_start, tune_options
 from ..results.mirror import folder_for
+from ..sweep.origin import titled
 from ..sweep.preparing import script_name
 from .api import TuneOptions, execute
 from .study import Study
@@ -35,7 +36,8 @@ def parse(arguments: Sequence[str]) -> TuneOptions:
         UsageError: they are malformed.
     """
 
-    @click.command(cls=SectionedCommand)
+    # The options of bench run are among the settings of a study of Study.of.
+    @click.command(cls=SectionedCommand, context_settings={"ignore_unknown_options": True})
     @click.argument("settings", nargs=-1)
     @tune_options
     def command(settings: tuple[str, ...], **given: Any) -> TuneOptions:
@@ -51,10 +53,13 @@ def parse(arguments: Sequence[str]) -> TuneOptions:
 @escaped_output()
 def main(study: Study, argv: Sequence[str] | None = None) -> int:
     """The command line of a script; returns the exit code. ``--help`` and malformed arguments end the process."""
+    study = titled(study, sys.modules["__main__"])
+    takes = f"KEY=VALUE changes a setting: {', '.join(study.settings)}."
+    if study.origin is not None:
+        takes = "It also takes the values and options of 'bench tune PROTOCOL', which replace the script's own."
+    context = {"help_option_names": ["-h", "--help"], "ignore_unknown_options": study.origin is not None}
 
-    help_text = f"{study.question}\n\nKEY=VALUE changes a setting: {', '.join(study.settings)}."
-
-    @click.command(cls=SectionedCommand, help=help_text, context_settings={"help_option_names": ["-h", "--help"]})
+    @click.command(cls=SectionedCommand, help=f"{study.question}\n\n{takes}", context_settings=context)
     @click.argument("settings", nargs=-1, metavar="[KEY=VALUE]...")
     @tune_options
     def command(settings: tuple[str, ...], **given: Any) -> int:

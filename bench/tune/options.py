@@ -22,6 +22,7 @@ from ..results.grid import resolve as distinct
 from ..results.mirror import shown
 from ..runtime.measure.files import of_one_machine
 from ..stats.rare import KEPT, Lengths
+from ..sweep.origin import settled
 from .goals import wished
 from .outcome import FILE, StudyResult
 from .runtimes import corners, on_runtime
@@ -63,6 +64,8 @@ class TuneOptions:
         budget_s: seconds of the whole sitting after which that race ends; by default 600.
         script: how ``bench tune`` names the study's script, for the command that an undecided answer prints.
         began: monotonic time from which the budget and the progress lines count; now, if None.
+        no_decide: do not race, even if the script asks for it.
+        changes: filled in for a study of ``Study.of``: the settings and conditions that were applied, as typed.
     """
 
     settings: Sequence[str] = ()
@@ -89,6 +92,8 @@ class TuneOptions:
     budget_s: float | None = None
     script: str = ""
     began: float | None = None
+    no_decide: bool = False
+    changes: Sequence[str] = ()
 
 
 def resolve(study: Study, options: TuneOptions) -> Study:
@@ -97,6 +102,7 @@ def resolve(study: Study, options: TuneOptions) -> Study:
     Raises:
         UsageError: a value cannot be, or differs from that with which the folder began.
     """
+    study, options = settled(study, options)
     measured = given(options.settings, _files(study), study.settings)
     options = replace(options, settings=[_whole(text, study) for text in measured.overrides])
     before = begun(study, options)

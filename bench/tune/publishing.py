@@ -51,8 +51,8 @@ def target_of(study: Study, options: TuneOptions, script: Path | None) -> Target
     compared = ("settings", "system", "current", "want", "runtime")
     if any(getattr(typed, name) != getattr(begun, name) for name in compared):
         raise UsageError(f"the study in {options.out} has other settings: give those that it ran with")
-    where = Options(overrides=tuple(options.settings), out=options.out, publish=options.publish)
-    return named_target(study.command, where) if study.command else sweep_target(script, where)
+    where = Options(overrides=(*options.settings, *options.changes), out=options.out, publish=options.publish)
+    return named_target(study.command, where) if study.command and script is None else sweep_target(script, where)
 
 
 def _command(study: Study, options: TuneOptions, result: StudyResult, target: Target) -> str:
@@ -68,11 +68,11 @@ def _command(study: Study, options: TuneOptions, result: StudyResult, target: Ta
         "--seed": result.seed if result.seed != study.seed else None,
     }
     flags = [str(word) for flag, value in given.items() if value is not None for word in (flag, value)]
-    flags += ["--decide"] * result.raced
+    flags += ["--decide"] * result.raced + ["--no-decide"] * options.no_decide
     flags += [word for each in options.across for word in ("--across", each)]
     flags += [word for note in result.stated if note not in study.stated for word in ("--note", note)]
     label = ["--publish-as", options.publish] if options.publish else ["--publish"]
-    subject = shlex.split(study.command) or [target.typed, *options.settings]
+    subject = [target.typed, *options.settings, *options.changes] if target.script else shlex.split(study.command)
     return shlex.join(["bench", "tune", *subject, *flags, *label])
 
 

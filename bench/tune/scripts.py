@@ -5,8 +5,9 @@ from __future__ import annotations
 from pathlib import Path
 
 from ..errors import UsageError
+from ..sweep.origin import titled
 from ..sweep.preparing import script_name
-from ..sweep.scripts import Script, declared
+from ..sweep.scripts import Script, module_of
 from ..sweep.scripts import discover as discover_scripts
 from ..sweep.scripts import find as find_script
 from .api import TuneOptions, execute
@@ -24,11 +25,12 @@ def load(path: Path) -> Study:
     Raises:
         UsageError: the script fails, or declares none, or one that cannot be.
     """
-    study = declared(path, "study")
+    module = module_of(path, "study")
+    study = getattr(module, "study", None)
     if not isinstance(study, Study):
         raise UsageError(f"the script {path} declares no study: assign a bench.tune.Study to the name study")
     study.validate()
-    return study
+    return titled(study, module)
 
 
 def cli_run(name: str | Path, options: TuneOptions) -> int:

@@ -21,9 +21,14 @@ from ..trial import Result, Trial
 from ..units import nanoseconds
 
 if TYPE_CHECKING:
+    from pathlib import Path
+
+    from protocols.family import Family
+
     from ..durations import FromFile
     from ..stats.rare import Lengths
     from ..summary.goals import Bound
+    from ..sweep.origin import Origin
     from ..trial.record import RunRecord
     from .system_limits import Accepts
 
@@ -243,6 +248,7 @@ class Study:
         command: the arguments that built a study without a script. Its ``--want`` may name any column of a sweep.
         bounded: the columns that the bounds of such a ``--want`` name.
         across: the conditions under which every candidate runs. Each is a value for some of the settings, by name.
+        origin: filled in by :meth:`of`.
     """
 
     name: str
@@ -286,6 +292,39 @@ class Study:
     command: str = ""
     bounded: Sequence[str] = ()
     across: Sequence[Point] = ()
+    origin: Origin | None = field(default=None, repr=False, compare=False)
+
+    @staticmethod
+    def of(
+        protocols: str | Path | Family | Sequence[str | Path | Family],
+        values: Mapping[str, Any] | None = None,
+        *,
+        across: Mapping[str, Any] | None = None,
+        note: str | Sequence[str] = (),
+        name: str = "",
+        question: str = "",
+        **options: Any,
+    ) -> Study:
+        """Declare the study that ``bench tune PROTOCOL NAME=LOW..HIGH --OPTION VALUE`` runs, in the same words.
+
+        It runs on actors by default. Whatever the command that runs the script names replaces the script's own.
+
+        Args:
+            protocols, note, name, question: as in :meth:`bench.sweep.Sweep.of`.
+            values: maps each name to a pair ``(low, high)`` to search, to a list of choices, or to the text that would
+                follow ``NAME=``.
+            across: maps each condition of ``--across`` to a list of its values.
+            options: those of every trial, as in :func:`bench.make_trial`. Also ``want``, ``decide``, ``budget``,
+                ``candidates``, ``seeds``, ``confirm``, ``live``, ``sampler``, ``seed``, ``runtime``, ``jobs``,
+                ``address``, ``wait`` and ``floor``.
+
+        Raises:
+            UsageError: an argument is invalid.
+        """
+        from ..python.scripts import study_of
+
+        own = {"across": across, "note": note, "name": name, "question": question}
+        return study_of(protocols, values, own, options)
 
     @property
     def runs(self) -> str:

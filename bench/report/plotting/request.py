@@ -9,6 +9,7 @@ from typing import Any
 
 from ...errors import UsageError, unknown_name
 from ...metrics.catalog import LATENCY_COLUMNS
+from ...options import names
 from ...results.grid import listed, override, show
 from ...results.result import SweepResult
 from ...results.store import extra
@@ -37,18 +38,47 @@ class Request:
     styling: Styling = field(default_factory=Styling)
 
 
-def requested(result: SweepResult, request: Request) -> Plot:
-    """The plot of a sweep that fulfils a request.
+def request_of(
+    *,
+    kind: str = "",
+    x: str = "",
+    y: str | Sequence[str] = (),
+    by: str | Sequence[str] = (),
+    where: Mapping[str, Any] | None = None,
+    statistic: str = "",
+    step: str = "",
+    x_label: str = "",
+    y_label: str | Sequence[str] = (),
+    x_limits: str = "",
+    y_limits: str | Sequence[str] = (),
+    x_scale: str = "",
+    y_scale: str | Sequence[str] = (),
+    labels: Mapping[str, str] | None = None,
+) -> Request:
+    """The request for these arguments of :func:`bench.plot`."""
+    y_label, y_limits, y_scale = ([each] if isinstance(each, str) else each for each in (y_label, y_limits, y_scale))
+    styling = Styling(x_label, y_label, x_limits, y_limits, x_scale, y_scale, labels or {})
+    return Request(kind, x, names(y), names(by), where or {}, statistic, step, styling)
 
-    Raises:
-        UsageError: an axis or a metric does not exist, or this kind of plot cannot show it.
-    """
+
+def check_request(request: Request) -> None:
+    """Raise :class:`UsageError` if no sweep could fulfil the request."""
     if request.kind and request.kind not in KINDS:
         raise unknown_name("kind of plot", request.kind, KINDS)
     if request.statistic and request.statistic not in STATISTICS:
         raise unknown_name("statistic", request.statistic, STATISTICS)
     if request.step and request.kind not in ("", TIME):
         raise UsageError(f"--step applies to --kind time, not to --kind {request.kind}")
+    request.styling.check()
+
+
+def requested(result: SweepResult, request: Request) -> Plot:
+    """The plot of a sweep that fulfils a request.
+
+    Raises:
+        UsageError: an axis or a metric does not exist, or this kind of plot cannot show it.
+    """
+    check_request(request)
     plot = _planned(result, request)
     if request.statistic and (plot.kind in (CDF, TIME) or plot.each_seed):
         shown = f"--kind {plot.kind}" if plot.kind != LINE else "the probes of a search"

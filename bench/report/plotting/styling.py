@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from itertools import zip_longest
 
 from ...errors import UsageError, unknown_name
 from ...results.grid import UNUSED, axis_title, show
@@ -25,6 +26,12 @@ class Styling:
     x_scale: str = ""
     y_scale: Sequence[str] = ()
     labels: Mapping[str, str] = field(default_factory=dict)
+
+    def check(self) -> None:
+        """Raise :class:`UsageError` for a limit or a scale that is invalid in any plot."""
+        Side.parse("x", self.x_label, self.x_limits, self.x_scale)
+        for each in zip_longest(self.y_label, self.y_limits, self.y_scale, fillvalue=""):
+            Side.parse("y", *each)
 
     def options(self) -> list[tuple[str, str]]:
         """The flags of ``bench plot`` with their values."""

@@ -46,6 +46,24 @@ def test_an_axis_reaches_only_the_variants_whose_protocol_has_it():
     assert list(found) == ["protocol a, pre vote True", "protocol a, pre vote False", "protocol b"]
 
 
+def test_its_load_and_network_replace_those_for_all_trials():
+    found = cells(["vr"], ["far: raft latency=50ms rate=20", "busy: raft threads=2"], latency="1ms", rate=100.0)
+    assert found["protocol vr"] == cells(["vr", "raft"], [], latency="1ms", rate=100.0)["protocol vr"]
+    assert found["protocol far"] == cells(["vr", "raft"], [], latency="50ms", rate=20.0)["protocol raft"]
+    assert found["protocol busy"] == cells(["vr", "raft"], [], latency="1ms", threads=2)["protocol raft"]
+
+
+def test_variants_are_ranked_only_under_equal_conditions(tmp_path):
+    def summary(name, *variants):
+        return summarize(run_sweep([], variants=variants, out=tmp_path / name, **QUICK))
+
+    paired = summary("paired", "near: raft latency=1ms heartbeat_s=20ms", "far: raft latency=10ms heartbeat_s=40ms")
+    assert paired.decisions == ()
+    near, far = (group.trials[0].latency_s.p50 for group in paired.groups)
+    assert far - near == pytest.approx(4 * 0.009, rel=0.1)  # two round trips
+    assert len(summary("equal", "a: raft latency=1ms", "b: vr latency=1ms").decisions) == 1
+
+
 def test_a_program_and_a_real_system_have_variants_too():
     found = cells([], ["one: program arg.x=1", "two: program arg.x=2"], bin=sys.executable)
     assert list(found) == ["protocol one", "protocol two"]
@@ -68,7 +86,9 @@ def test_the_recorded_command_repeats_the_sweep():
         (["a: raft prevote=true"], {}, "variant a: unknown .* 'pre_vote'"),
         (["a: raft pre_vote=maybe"], {}, "variant a: parameter pre_vote='maybe'"),
         (["a: rafd"], {}, "unknown protocol 'rafd'"),
-        (["a: raft rate=100"], {}, "variant a: rate is a condition"),
+        (["a: raft rate=max"], {}, "variant a: all variants share the search for the capacity"),
+        (["a: raft fault=none"], {}, "variant a: all variants share the faults"),
+        (["a: raft latency_s=1ms"], {"latency": "1ms,2ms"}, "latency is an axis, and the variant a sets it too"),
         (["a: raft nodes=3 nodes=5"], {}, "nodes is given twice in the variant a"),
         (["a: raft", "a: zab"], {}, "the label a is given twice"),
         (["vr: raft"], {}, "the label vr is given twice"),

@@ -1,0 +1,213 @@
+"""``Sweep.of`` and ``Study.of``: a script in the words of a command, and what a command line changes in it."""
+
+from __future__ import annotations
+
+import shlex
+from dataclasses import replace
+from pathlib import Path
+
+import numpy as np
+import pytest
+
+from bench import run_sweep
+from bench.cli.sweep_from_arguments import protocol_sweep
+from bench.errors import UsageError
+from bench.refresh.stale import examine
+from bench.report.render import kept_in
+from bench.sweep import Options, Sweep, SweepResult, Threshold, load
+from bench.sweep.origin import settled
+from bench.sweep.published import Published
+from bench.tune import Study, StudyResult, TuneOptions
+from bench.tune.options import resolve
+
+SCRIPT = '''"""What does a larger
+cluster cost?
+
+More about it.
+"""
+from bench.sweep import Sweep
+
+sweep = Sweep.of({arguments})
+'''
+SMALL = '"raft", {"nodes": [3, 5]}, rate=100, duration=0.3, runtime="sim", seeds=1, jobs=1'
+SLOW = "slow-link n1 by {delay} at 1s for 1s"
+
+
+def script(arguments: str = SMALL) -> str:
+    Path("sizes.py").write_text(SCRIPT.format(arguments=arguments))
+    return "sizes.py"
+
+
+def command(sweep: Sweep, line: str = "", **options) -> str:
+    """The command without a script that this one, with these overrides, stands for."""
+    return settled(sweep, Options(overrides=shlex.split(line), **options))[0].command.removeprefix("bench sweep ")
+
+
+def test_its_trials_are_those_of_the_command_with_equal_timers_and_a_ring_per_seed():
+    sweep = Sweep.of(
+        ["leaderless", "raft"], {"nodes": [3, 5], "latency": [0.001, "2ms"]}, rate=200, fault="crash n3 at 2s"
+    )
+    typed = {"rate": 200.0, "fault": ("crash n3 at 2s",)}
+    plain, how = protocol_sweep(["leaderless", "raft"], {"nodes": "3,5", "latency": "1ms,2ms"}, typed, Options())
+    (cells, options), (expected, _) = sweep.planned(Options()), plain.planned(how)
+    assert [each.trial("ray", 2) for each in cells] == [each.trial("ray", 2) for each in expected]
+    assert (len(cells), options.seeds, options.live) == (8, 0, 3)
+    assert cells[0].template.params["token_seed"] == "per-trial"
+    assert (
+        cells[0].template != Sweep.of("leaderless", rate=200, latency="1ms", fault="crash n3 at 2s").cells()[0].template
+    )
+
+
+def test_values_may_come_from_numpy_or_be_typed():
+    grid = {"rate": np.linspace(100, 200, 2), "nodes": np.arange(3, 6, 2), "keys": "1..4:x2"}
+    assert Sweep.of("raft", grid).grid == {"rate": [100, 200], "nodes": [3, 5], "keys": [1, 2, 4]}
+
+
+@pytest.mark.parametrize(
+    ("line", "expected"),
+    [
+        ("nodes=7", "raft nodes=7 keys=1,2 --param sticky=true --rate 100 --latency 2ms"),
+        ("--nodes 7", "raft keys=1,2 --nodes 7 --param sticky=true --rate 100 --latency 2ms"),
+        ("rate=1,2", "raft nodes=3,5 keys=1,2 rate=1,2 --param sticky=true --latency 2ms"),
+        ("latency_s=1ms", "raft nodes=3,5 keys=1,2 latency_s=1ms --param sticky=true --rate 100"),
+        ("--threads 2 --network wan", "raft nodes=3,5 keys=1,2 --param sticky=true --threads 2 --network wan"),
+        ("sticky=false", "raft nodes=3,5 keys=1,2 sticky=false --rate 100 --latency 2ms"),
+        ("--param sticky=false", "raft nodes=3,5 keys=1,2 --param sticky=false --rate 100 --latency 2ms"),
+        ("--param retry_s=1", "raft nodes=3,5 keys=1,2 --param sticky=true --param retry_s=1 --rate 100 --latency 2ms"),
+        ("protocol=raft,vr", "raft vr nodes=3,5 keys=1,2 --param sticky=true --rate 100 --latency 2ms"),
+    ],
+)
+def test_what_a_command_line_names_replaces_the_scripts_own(line, expected):
+    sweep = Sweep.of("raft", {"nodes": [3, 5], "keys": [1, 2]}, rate=100, latency="2ms", param={"sticky": True})
+    assert command(sweep, line) == expected
+
+
+def test_other_faults_take_the_axes_of_their_placeholders_along():
+    sweep = Sweep.of("raft", {"delay": ["1ms", "5ms"]}, fault=SLOW)
+    assert command(sweep, "delay_s=2ms") == f"raft delay_s=2ms --fault '{SLOW}'"
+    assert command(sweep, faults=["crash n1 at 1s"]) == "raft --fault 'crash n1 at 1s'"
+    assert command(sweep, "'fault=none,crash n1 at 1s'") == "raft 'fault=none,crash n1 at 1s'"
+
+
+def test_variants_are_added_replaced_and_selected():
+    sweep = Sweep.of("vr", variants=["a: raft nodes=3", "b: raft nodes=5"])
+    assert command(sweep, "--variant 'a: zab' --variant 'c: abd'").count("--variant") == 3
+    assert command(sweep, "--variant 'a: zab' protocol=a") == "--variant 'a: zab'"
+
+
+@pytest.mark.parametrize(
+    ("own", "asked", "trials"),
+    [
+        ({"seeds": 5}, {}, (0, 5)),
+        ({"seeds": 5}, {"seeds": 2}, (0, 2)),
+        ({"live": 4}, {"runtime": "sim"}, (20, 0)),
+        ({"runtime": "sim", "seeds": 7}, {}, (7, 0)),
+        ({"runtime": "sim", "seeds": 7}, {"live": 2}, (7, 2)),
+        ({"runtime": "ray"}, {"live": 0}, (20, 0)),
+        ({"runtime": "sim", "precision": 0.1}, {"runtime": "ray"}, (0, 3)),
+    ],
+)
+def test_the_numbers_of_simulated_and_live_trials(own, asked, trials):
+    _, options = Sweep.of("raft", **own).planned(Options(**asked))
+    assert (options.seeds, options.live) == trials
+
+
+def test_a_race_can_be_turned_off():
+    sweep = Sweep.of("raft", {"nodes": [3, 5]}, decide=True)
+    assert [sweep.planned(Options(no_decide=off))[1].decide for off in (False, True)] == [True, False]
+
+
+def test_what_is_set_afterwards_survives_an_override():
+    bound = [Threshold("p99_s", at_most=1)]
+    sweep, _ = settled(replace(Sweep.of("raft"), thresholds=bound), Options(overrides=["nodes=3,5"]))
+    assert (sweep.thresholds, sweep.question) == (bound, "How does raft perform by nodes?")
+
+
+@pytest.mark.parametrize(
+    ("arguments", "said"),
+    [
+        ('latancy="2ms"', "unknown argument 'latancy': did you mean 'latency'?"),
+        ("pre_vote=False", "write param={'pre_vote': False}"),
+        ('latency="20"', ": latency '20' has no unit"),
+        ('rate="many"', "rate=many is invalid"),
+        ("seeds=-1", "seeds=-1 is out of range"),
+        ('want="p98"', "unknown metric in want 'p98'"),
+        ('show="p98"', "unknown metric in show 'p98'"),
+        ('decide="yes"', "decide='yes' is invalid: give True or False"),
+        ('out="here"', "give --out to the command"),
+        ("nodes=7", "nodes is given twice: leave out the axis or the option nodes"),
+        ('plots=[{}, {"x": "node"}]', "plots[1]: unknown axis or metric 'node': did you mean 'nodes'?"),
+        ('plots=[{"y_scale": "lg"}]', "plots[0]: unknown y_scale 'lg'"),
+        ('plots=["--x nodes"]', "plots[0]: '--x nodes' is invalid: give a dictionary"),
+    ],
+)
+def test_a_mistake_names_its_argument_before_anything_runs(bench, arguments, said):
+    done = bench("sweep", script(f'"raft", {{"nodes": [3, 5]}}, runtime="sim", {arguments}'))
+    assert (done.exit_code, Path("runs").exists()) == (2, False)
+    assert said in done.output
+
+
+def test_a_mistake_on_the_command_line_names_its_flag(bench):
+    assert "--duration 'long' is not a duration" in bench("sweep", script(), "--duration", "long").output
+
+
+def test_it_gets_the_shared_answer_its_plots_and_a_command_that_resumes_it(bench):
+    more = ', want="p99 <= 1us", show="p90", note="Ours.", plots=[{"kind": "bar", "x": "nodes", "y": "p90"}]'
+    done = bench("sweep", script(SMALL + more), "--latency", "1ms", "--out", "first")
+    assert done.exit_code == 4, done.output
+    described, kept = SweepResult.load(Path("first")).description, kept_in(Path("first"))
+    assert (described.name, described.question) == ("sizes", "What does a larger cluster cost?")
+    assert (described.shown, described.want, described.stated[-1]) == (("p90_s",), "p99 <= 1us", "Ours.")
+    assert kept.ruling is not None
+    assert [(title.lower(), "<svg" in svg) for title, _, svg in kept.figures] == [("p90 by nodes", True)]
+    assert described.resume.startswith("bench sweep sizes.py --latency 1ms ")
+    again = run_sweep("sizes.py", {"nodes": [3, 5, 7]}, latency="1ms", out="first")
+    assert sorted((row.point["nodes"], row.sitting) for row in again.rows) == [(3, 1), (5, 1), (7, 2)]
+
+
+def test_a_plot_that_does_not_fit_the_trials_leaves_the_report(bench):
+    done = bench("sweep", script(SMALL + ', plots=[{"kind": "heat"}]'), "--out", "first")
+    assert (done.exit_code, Path("first/report.html").is_file()) == (2, True)
+    assert "plots[0]: a heat map needs two axes" in done.output
+
+
+def test_a_published_result_names_the_script_and_can_be_checked(bench):
+    assert "give --publish-as LABEL" in bench("sweep", script(), "--keys", "2", "--publish").output
+    assert bench("sweep", script(), "--keys", "2", "--publish-as", "hot").exit_code == 0
+    folder = Path("results/scripts/sizes-hot")
+    assert Published.read(folder).command == "bench sweep sizes.py --keys 2 --seeds 1 --no-live --publish-as hot"
+    assert examine(folder).state == "current"
+    script(SMALL.replace("rate=100", "rate=50"))
+    assert examine(folder).state == "stale"
+
+
+def test_a_script_may_declare_its_own_protocol(bench):
+    own = "from dataclasses import replace\nfrom bench.trial.mutation import load_family\n"
+    own += 'family = replace(load_family("abd"), name="mine")\n'
+    Path("both.py").write_text(own + SCRIPT.format(arguments=SMALL.replace('"raft"', "family")))
+    assert load(Path("both.py")).cells()[0].template.protocol == "mine"
+
+
+def test_a_study_is_that_of_the_command_and_takes_its_overrides():
+    study = Study.of("raft", {"max_entries": (1, 64)}, across={"latency": ["1ms", "5ms"]}, rate=100, candidates=8)
+    assert study.command == "raft max_entries=1..64 --duration 2s --rate 100 --across latency=1ms,5ms"
+    changed = resolve(study, TuneOptions(settings=["max_entries=2..4", "--latency", "3ms"], runtime="sim"))
+    assert changed.command == "raft max_entries=2..4 --duration 2s --rate 100 --latency 3ms"
+    assert (study.runtime, changed.runtime, changed.candidates) == ("ray", "sim", 8)
+    with pytest.raises(UsageError, match="unknown argument 'candidate': did you mean 'candidates'"):
+        Study.of("raft", {"max_entries": (1, 64)}, candidate=8)
+
+
+def test_a_study_runs_resumes_and_is_published_under_its_scripts_name(bench):
+    arguments = (
+        '"raft", {"nodes": [3, 5]}, rate=100, duration=0.3, want="p50", runtime="sim", seeds=1, confirm=2, jobs=1'
+    )
+    Path("best.py").write_text(f'"""How many?"""\nfrom bench.tune import Study\nstudy = Study.of({arguments})\n')
+    done = bench("tune", "best.py", "--keys", "2", "--want", "p99", "--out", "first", "--publish-as", "hot")
+    assert done.exit_code == 0, done.output
+    result, folder = StudyResult.load(Path("first")), Path("results/scripts/best-hot")
+    assert (result.name, result.question, result.want) == ("best", "How many?", "p99")
+    assert Published.read(folder).command.startswith("bench tune best.py --keys 2 --want p99 --runtime sim ")
+    assert examine(folder).state == "current"
+    assert bench(*shlex.split(result.resume)[1:], "--out", "first").exit_code == 0
+    assert StudyResult.load(Path("first")).trials == result.trials
