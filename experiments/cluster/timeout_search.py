@@ -1,0 +1,24 @@
+"""What is the shortest election timeout with which Raft's leader survives a pause of 200 ms?
+
+This is a study, so bench tune runs it. It searches a range instead of trying a list of values, and then measures the
+best candidates again on fresh seeds.
+"""
+
+from bench.tune import Study, main
+
+study = Study.of(
+    "raft",
+    {"election_timeout_s": ("50ms", "800ms")},
+    rate=200,
+    arrival="constant",
+    duration="3s",
+    latency="2ms",
+    fault=["pause leader at 300ms for 200ms", "crash leader at 1s"],
+    want="no needless elections, then outage",
+    candidates=8,
+    confirm=15,
+    decide=True,
+)
+
+if __name__ == "__main__":
+    raise SystemExit(main(study))
