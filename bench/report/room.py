@@ -37,6 +37,7 @@ ROOMS = (
     Room(300_000, 400, 10_000, MOST_PAGES, 5),
     Room(300_000, 400, 4_000, MOST_PAGES, 5),
     Room(300_000, 200, 2_000, MOST_PAGES, 3),
+    Room(100_000, 100, 1_000, MOST_PAGES, 2),
     Room(100_000, 100, 1_000, MOST_PAGES // 2, 2),
     Room(50_000, 40, 400, MOST_PAGES // 5, 1),
 )
