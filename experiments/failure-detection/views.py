@@ -61,8 +61,12 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     history = record.history
     during = (history.outcome == OK) & (history.invoked >= AT) & (history.invoked < AT + LENGTH)
     times = (history.completed - history.invoked)[during]
+    meanwhile_s = float(np.median(times)) / 1e9 if len(times) else None
+    # A cut also keeps clients from the majority, so its outage says nothing about the system.
+    ranked = {Crash: {"crash_outage_s": result.unavailable_s}, SlowLink: {"slow_link_s": meanwhile_s}}
     return {
-        "meanwhile_s": float(np.median(times)) / 1e9 if len(times) else None,
+        **ranked.get(type(next(iter(result.spec.faults), None)), {}),
+        "meanwhile_s": meanwhile_s,
         "changes": float(sum(mark.name == "elected" for mark in record.marks if mark.at > 0)),
         "contradicted": float(result.measured["register"] == "invalid"),
     }
@@ -76,9 +80,13 @@ sweep = Sweep(
     measure=measure,
     seeds=20,
     choose=("system",),
-    want="no contradicted, then unavailable_s, then meanwhile_s",
+    want="no contradicted, then crash_outage_s, then slow_link_s",
     shares=("contradicted",),
-    titles={"contradicted": "histories that are not linearizable", "meanwhile_s": "latency during the disturbance"},
+    titles={
+        "contradicted": "histories that are not linearizable",
+        "crash_outage_s": "outage after a crash",
+        "slow_link_s": "latency with a slow link",
+    },
     axes={
         "system": "What replicates the registers: safe views delivers a message once every member has it, agreed "
         "views as soon as its place in the order is known, and raft once a majority has it.",

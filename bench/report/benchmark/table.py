@@ -116,6 +116,7 @@ def harmless_cell(group: Group) -> Cell:
 
 def metric_cell(measure: Measure, group: Group) -> Cell:
     """An estimate, with its interval and its marks."""
+    group = group.worst(measure)
     found = group.estimate(measure)
     if found is None and any(too_few(each, measure.built_in) for each in group.counted):
         return Cell("too few operations", look="faint")
