@@ -62,7 +62,7 @@ sweep = Sweep(
     choose=("wake", "poll_s"),
     want="wake_ups",
     show=("handover_s",),
-    titles={"wake_ups": "number of wake-ups", "handover_s": "idle time between two holders"},
+    titles={"wake_ups": "number of wake-ups", "handover_s": "time of a handover"},
     axes={
         "wake": "How a waiting client learns that it may be next: it watches its predecessor in the queue, watches "
         "the parent node of the whole queue, or polls.",

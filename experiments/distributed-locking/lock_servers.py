@@ -98,7 +98,7 @@ sweep = Sweep(
     shares=("lost", "unfenced_late"),
     titles={
         "lost": "updates lost",
-        "unfenced_late": "trials with an unfenced write after expiry",
+        "unfenced_late": "trials with a late write and no fence",
         "gap_s": "time without an update",
         "lock_outage_s": "outage with a lock server down",
     },

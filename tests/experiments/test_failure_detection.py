@@ -109,7 +109,7 @@ def test_a_group_stops_where_raft_does_not() -> None:
 
 def test_one_half_of_a_comparison_is_no_answer() -> None:
     bare = small.run("failure-detection/lifeguard", "extension=SWIM", "late_s=10")
-    assert small.concluded("failure-detection/lifeguard", bare).answer.startswith("The result is")
+    assert small.concluded("failure-detection/lifeguard", bare).answer.startswith("The result for swim")
     near = small.run("consistency-models/pacelc", "system=one")
     answer = small.concluded("consistency-models/pacelc", near).answer
     assert "for the nearest replica alone" in answer and "linearizability" not in answer and "nan" not in answer
