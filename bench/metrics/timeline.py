@@ -29,12 +29,10 @@ def time_series(history: History, load_end: int) -> tuple[tuple[float, int, floa
     rows = (history.outcome == OK) & (history.completed >= 0) & (history.completed <= load_end)
     completed = history.completed[rows]
     response = (completed - history.intended[rows]).astype(np.int64)
-    second = completed // 1_000_000_000
-    series: list[tuple[float, int, float | None]] = []
-    for i in range(math.ceil(seconds(load_end))):
-        inside = response[second == i]
-        series.append((float(i), len(inside), quantiles(inside).p99))
-    return tuple(series)
+    order = np.argsort(completed, kind="stable")
+    edges = np.arange(math.ceil(seconds(load_end)) + 1) * 1_000_000_000
+    each_second = np.split(response[order], np.searchsorted(completed[order], edges))[1:-1]
+    return tuple((float(second), len(inside), quantiles(inside).p99) for second, inside in enumerate(each_second))
 
 
 def _step(load_end: int, outage_s: float) -> int:

@@ -140,6 +140,14 @@ def test_time_series_counts_each_second() -> None:
     assert time_series(history(rows), 3 * S) == ((0.0, 10, 0.005), (1.0, 0, None), (2.0, 4, 0.007))
 
 
+def test_time_series_goes_by_completion_and_ends_with_the_load() -> None:
+    spans = ((0, 1500), (100, 200), (900, 1000), (1900, 2000), (1950, 2400))
+    rows = history([{"intended": at * MS, "invoked": at * MS, "completed": end * MS} for at, end in spans])
+    assert [count for _, count, _ in time_series(rows, 2 * S)] == [1, 2]
+    assert [count for _, count, _ in time_series(rows, 2200 * MS)] == [1, 2, 1]
+    assert time_series(rows, 0) == ()
+
+
 # --- unavailability -------------------------------------------------------------------------------------------------
 
 
