@@ -41,7 +41,7 @@ EVIDENCE_HELP = (
 RECORD_MB, LOG_MB, SWEEP_LOG_MB = 64, 64, 1
 """The defaults of ``--record-mb`` and ``--log-mb`` in a single run, and that of ``--log-mb`` elsewhere."""
 MOST_MB = 1000
-"""The largest value of both, because a process hands over what it has in one message."""
+"""The largest value of both, because the driver holds all of it in memory, and a log travels in one message."""
 KEPT_MESSAGES = 50_000
 """Messages that a live trial keeps of those that it has recorded."""
 RECORD_HELP = (

@@ -164,7 +164,7 @@ class HistoryBuilder:
         """The history so far, sorted by invocation."""
         types = COLUMNS | CLOCK_COLUMNS
         arrays = {
-            name: np.frombuffer(column, dtype=_DTYPE[types[name]]).copy()
+            name: np.frombuffer(column, dtype=_DTYPE[types[name]])
             if len(column)
             else np.empty(0, dtype=_DTYPE[types[name]])
             for name, column in self.columns.items()

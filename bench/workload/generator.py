@@ -310,7 +310,9 @@ class Load:
     def unread(self) -> list[tuple[str, int]]:
         """The reads that show what became of all operations so far, as (function, object); see :mod:`.final`."""
         columns = self.builder.columns
-        written = np.unique(np.array(columns["key"])[np.array(columns["function"]) != READ])
+        # Without a sort or a copy of the columns, because a live generator answers nothing meanwhile.
+        keys, functions = (np.frombuffer(columns[name], columns[name].typecode) for name in ("key", "function"))
+        written = np.flatnonzero(np.bincount(keys[functions != READ]))
         return [("read", key) for key in written.tolist()] if "read" in self._served else []
 
     def next_round(self) -> bool:

@@ -175,6 +175,20 @@ class MarkNote(msgspec.Struct, frozen=True, array_like=True):
     fields: dict[str, Any]
 
 
+class SavedFile(msgspec.Struct, frozen=True):
+    """A file that the driver fetches in pieces; see :mod:`.node.saving`.
+
+    Attributes:
+        name: its path below the trial's folder.
+        size: its bytes at the time of the report.
+        content: all of them if it is small, else none.
+    """
+
+    name: str
+    size: int
+    content: bytes = b""
+
+
 class LoadCost(msgspec.Struct, frozen=True):
     """Costs of one node during the load, over all its lives: CPU time, messages and bytes sent, syncs; times in ns."""
 
@@ -199,8 +213,6 @@ class NodeReport(msgspec.Struct, frozen=True):
     """The report on one node, over all its lives.
 
     Attributes:
-        marks: CLOCK_MONOTONIC times, ns.
-        emitted: events, likewise.
         crashes: handlers that raised, in words.
         turns, to_servers, to_clients, frames, bytes_sent, fsyncs: counts; dropped: messages that the runtime or an
             injected fault lost on the way to it or from it; overflowed: those of them that did not fit into a buffer.
@@ -211,7 +223,6 @@ class NodeReport(msgspec.Struct, frozen=True):
     """
 
     name: str
-    marks: tuple[MarkNote, ...]
     crashes: tuple[str, ...]
     turns: int
     to_servers: int
@@ -227,7 +238,6 @@ class NodeReport(msgspec.Struct, frozen=True):
     sync_times: tuple[int, ...]
     overflowed: int = 0
     load: LoadCost | None = None
-    emitted: tuple[MarkNote, ...] = ()
     program: ProgramReport | None = None
     cut_by: tuple[int, ...] = ()
     longest_sync: int = 0
@@ -241,6 +251,7 @@ class HostReport(msgspec.Struct, frozen=True):
         gc_pause, gc_total: the longest garbage collection since the load began, and all of them.
         generates: whether it has the clients and their load.
         machine: measurements of its machine during the load.
+        notes: the files with its nodes' marks and events, each a :class:`MarkNote` with a CLOCK_MONOTONIC time.
         messages: what each of its incarnations has recorded; ``recording``: what that cost the last one in the load.
         links_busy: as in a run's record, of the links that end here; empty if the process missed the load's start.
         links_busy_later: likewise.
@@ -257,7 +268,8 @@ class HostReport(msgspec.Struct, frozen=True):
     gc_total: int = 0
     generates: bool = False
     machine: MachineReport | None = None
-    messages: tuple[bytes, ...] = ()
+    notes: tuple[SavedFile, ...] = ()
+    messages: tuple[SavedFile, ...] = ()
     recording: int = 0
     links_busy: dict[str, int] = {}
     links_busy_later: dict[str, int] = {}
@@ -275,6 +287,7 @@ class LoadReport(msgspec.Struct, frozen=True):
         details: of operations that are not on registers, packed; see :mod:`bench.history.details`.
         failures: see :attr:`bench.trial.record.RunRecord.failures`.
         unsent: requests that were due while every client had one open. They are neither ``offered`` nor ``shed``.
+        saved: the file that holds ``columns``, ``details`` and ``failures``, which an actor leaves out of its report.
     """
 
     columns: dict[str, bytes]
@@ -286,6 +299,7 @@ class LoadReport(msgspec.Struct, frozen=True):
     details: bytes = b""
     failures: dict[str, list[int]] = {}
     unsent: int = 0
+    saved: SavedFile | None = None
 
 
 class Greeting(msgspec.Struct, frozen=True):

@@ -20,7 +20,7 @@ from ....history.details import unpacked
 from ....history.history import COLUMNS, Detail
 from ....history.storage import HistoryWriter, settle
 from ..node.saving import DETAILS, MOST, UP_TO, history_file, read_from
-from ..node.storage import read_notes, split_notes
+from ..node.storage import Notes, read_notes
 
 if TYPE_CHECKING:
     from .placements import Placement
@@ -30,6 +30,9 @@ PULL_S = 0.25
 """Seconds between two reads of the generator's file."""
 PULL_TIMEOUT_S = 5.0
 """Seconds that a generator on another machine may take to answer one."""
+
+_ANNOUNCED = "announced"
+"""A further column of the rows that wait: whether the operation has been taken as one that is under way."""
 
 _decode = msgspec.msgpack.Decoder(dict[str, bytes]).decode
 
@@ -55,24 +58,28 @@ class Joined:
         columns = _decode(note)
         self._up_to[name] = int.from_bytes(columns.pop(UP_TO), "little", signed=True)
         self._details.update(unpacked(columns.pop(DETAILS, b"")))
-        if columns:
-            self._waiting.append({each: np.frombuffer(columns[each], code) for each, code in COLUMNS.items()})
+        if COLUMNS.keys() <= columns.keys():
+            rows = {each: np.frombuffer(columns[each], code) for each, code in COLUMNS.items()}
+            self._waiting.append(rows | {_ANNOUNCED: np.zeros(len(rows["process"]), np.bool_)})
 
     def take(self) -> dict[str, bytes]:
         """Take the rows that need not wait any more; empty if there are none."""
         if not self._waiting:
             return {}
-        rows = {name: np.concatenate([each[name] for each in self._waiting]) for name in COLUMNS}
+        rows = {name: np.concatenate([each[name] for each in self._waiting]) for name in (*COLUMNS, _ANNOUNCED)}
         horizon = min(self._up_to.values())
         begun = rows["invoked"] <= horizon
         ended = rows["completed"] <= horizon - self.margin
         waits = ~begun | (~ended & (rows["completed"] < NEVER))
+        # The margin grows with the trial's length, and a row must not be repeated for as long as it waits.
+        new = begun & ~(waits & rows[_ANNOUNCED])
+        rows[_ANNOUNCED] |= begun
         self._waiting = [{name: column[waits] for name, column in rows.items()}] if waits.any() else []
-        early = (begun & waits)[begun]
-        taken = {name: column[begun] for name, column in rows.items()}
+        early = waits[new]
+        taken = {name: rows[name][new] for name in COLUMNS}
         for name, value in (("result", NOTHING), ("completed", NEVER), ("outcome", INFO)):
             taken[name][early] = value  # it is under way, as far as all of them know
-        return {name: column.tobytes() for name, column in taken.items()} if begun.any() else {}
+        return {name: column.tobytes() for name, column in taken.items()} if new.any() else {}
 
     def told(self, rows: Mapping[str, bytes]) -> dict[int, Detail]:
         """Requests and answers of the operations in rows just taken; those of ended operations are then dropped."""
@@ -129,6 +136,7 @@ class Follower:
         self._complain = complain
         self._placements = [placement for placement in supervisor.placements.values() if placement.generator]
         self._offsets = dict.fromkeys((placement.name for placement in self._placements), 0)
+        self._notes = {name: Notes() for name in self._offsets}
         self._joined = Joined(self._offsets)
         self._over = threading.Event()
         self._writer = HistoryWriter(path, clocks=supervisor.recorders.several, details=details)
@@ -151,11 +159,10 @@ class Follower:
         """
         for placement in self._placements:
             while data := self._read(placement, self._offsets[placement.name]):
-                notes, end = split_notes(data)
-                for note in notes:
+                for note in self._notes[placement.name].completed_by(data):
                     self._joined.add(placement.name, note)
-                self._offsets[placement.name] += end
-                if not end or len(data) < MOST:
+                self._offsets[placement.name] += len(data)
+                if len(data) < MOST:
                     break
         self._joined.margin = self._supervisor.recorders.margin
         if rows := self._joined.take():
@@ -165,13 +172,13 @@ class Follower:
         worker = placement.worker
         if worker is None:
             return b""
+        path = history_file(self._supervisor.pool.folder(worker, self._supervisor.folder), placement.name)
         if worker.here:
-            folder = self._supervisor.pool.folder(worker, self._supervisor.folder)
-            return read_from(history_file(folder, placement.name), offset)
+            return read_from(path, offset)
         import ray
 
         with suppress(Exception):  # dead or silent: the trial notices by itself
-            return bytes(ray.get(worker.actor.saved_history.remote(offset), timeout=PULL_TIMEOUT_S))
+            return bytes(ray.get(worker.actor.saved_piece.remote(path.name, offset), timeout=PULL_TIMEOUT_S))
         return b""
 
     def close(self) -> None:

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from functools import partial
+from itertools import repeat
+from operator import itemgetter
 from typing import Any
 
 import msgspec
@@ -44,12 +46,12 @@ from ...phases import (
     retries_rest,
     settling,
 )
-from ...positions import MARK as POSITION
 from ...preloading import preload
 from ..machine.hostclock import monotonic_ns
-from ..orders import HostReport, LoadReport, NodeReport
+from ..orders import HostReport, LoadReport, MarkNote, NodeReport
 from ..workers.calls import answered, answers
 from .faults import Injector
+from .fetching import Fetcher, NodeNotes
 from .following import saved_history
 from .measured import acknowledged, bias_of, node_costs, quantile, spent_since
 from .messages import read_batches, recording
@@ -68,7 +70,7 @@ PROBE_MARGIN_S = 5.0
 POLL_NS = 5_000_000
 """The interval between checks whether all generators have answered."""
 RESCUE_S = 5.0
-"""Seconds that the generator on another machine may take to hand over the history of a trial that failed."""
+"""Seconds that the generator on another machine may take for each piece of the history of a trial that failed."""
 
 Progress = Callable[[str], None]
 
@@ -182,7 +184,6 @@ class LiveRun:
         models = (*self.models, *awaited(trial, self.family))
         rested = end_quietly(self, trial, models, lingers_s, self._work_pending, self.timing, always=settles)
         self.progress("collecting")
-        self.watch.enter("collecting the results", 2 * ANSWER_S + CREATE_S)
         record = self._collect(start, load_end, liveness_failure)
         record.rested = rested
         return record
@@ -312,45 +313,49 @@ class LiveRun:
 
     def _collect(self, start: int, load_end: int, liveness_failure: str) -> RunRecord:
         supervisor = self.supervisor
+        advanced = partial(self.watch.enter, "collecting the results", 2 * ANSWER_S + CREATE_S)
+        advanced()
         supervisor.effects.collect(wait=True)
         run_end = monotonic_ns() - start
         load_refs = supervisor.ask_generators("load_report")
         refs = supervisor.ask("report")
-        loads = {
-            name: _decode(answer, type=LoadReport)
-            for name, answer in answers(load_refs, ANSWER_S, "for the history").items()
-        }
-        load = whole_load(loads.values())
+        ended = answers(load_refs, ANSWER_S, "for the history")
         successor_answers = answers(supervisor.ask_the_dead(), ANSWER_S, "for the report of its predecessor")
-        supervisor.clocks.finish()
+        successors = [_decode(answer, type=HostReport) for answer in successor_answers.values()]
         reports = {
             name: _decode(answer, type=HostReport) for name, answer in answers(refs, ANSWER_S, "for its report").items()
         }
-        nodes = {node.name: node for report in reports.values() for node in report.nodes}
-        successors = [_decode(answer, type=HostReport) for answer in successor_answers.values()]
-        nodes |= {node.name: node for report in successors for node in report.nodes}
+        hosts = (*reports.values(), *successors)
+        fetcher = Fetcher(supervisor, ANSWER_S, advanced)
+        loads = {name: fetcher.load(name, _decode(answer, type=LoadReport)) for name, answer in ended.items()}
+        notes = {name: noted for report in hosts for name, noted in fetcher.notes(report).items()}
+        recorded = [(report.nodes[0].name, data) for report in hosts for data in fetcher.messages(report)]
+        supervisor.clocks.finish()
+        self.watch.close()  # the rest waits for no host, and takes time in proportion to the trial's length
+        history = supervisor.recorders.merge(loads)
+        load = whole_load(loads.values())
+        nodes = {node.name: node for report in hosts for node in report.nodes}
         nodes |= {name: spent_since(before, nodes[name]) for name, before in self._preloaded.items() if name in nodes}
         marks = sorted(
             (
                 Mark(at, name, mark.name, mark.fields)
-                for name, node in nodes.items()
-                for at, mark in zip(self._to_load_time(name, [mark.at for mark in node.marks]), node.marks, strict=True)
+                for name, noted in notes.items()
+                for at, mark in self._with_load_times(name, noted.marks)
             ),
             key=lambda mark: mark.at,
         )
         emitted = [
             Emitted(at, name, note.name, note.fields)
-            for name, node in nodes.items()
-            for at, note in zip(self._to_load_time(name, [each.at for each in node.emitted]), node.emitted, strict=True)
+            for name, noted in notes.items()
+            for at, note in self._with_load_times(name, noted.emitted)
         ]
         servers = [nodes[name] for name in supervisor.servers if name in nodes]
         senders = [*servers, *(nodes[name] for name in supervisor.services)]
-        history = supervisor.recorders.merge(loads)
         generator_cpus = tuple(loads[each.name].cpu for each in supervisor.generators if each.name in loads)
         record = RunRecord(
             history=history,
-            marks=[mark for mark in marks if mark.name != POSITION],
-            positions=[(mark.at, mark.node, mark.fields["applied"]) for mark in marks if mark.name == POSITION],
+            marks=marks,
+            positions=self._positions(notes),
             emitted=sorted(emitted, key=lambda each: each.at),
             faults=with_load_changes(
                 self.injector.results(start, {number for node in nodes.values() for number in node.cut_by}),
@@ -388,10 +393,7 @@ class LiveRun:
         self._complete(record, nodes.values())
         if self.trial.record_bytes:
             batches = [
-                batch
-                for report in (*reports.values(), *successors)
-                for data in report.messages
-                for batch in read_batches(data, partial(self._to_load_time, report.nodes[0].name))
+                batch for node, data in recorded for batch in read_batches(data, partial(self._to_load_time, node))
             ]
             names = (*supervisor.servers, *supervisor.clients, *supervisor.services)
             record.recorded = partial(recording, batches, names, self.family, record)
@@ -405,8 +407,20 @@ class LiveRun:
     def _complete(self, record: RunRecord, nodes: Collection[NodeReport]) -> None:
         """Add further data to the record. Only subclasses have any."""
 
+    def _positions(self, notes: Mapping[str, NodeNotes]) -> list[tuple[int, str, int]]:
+        """See :attr:`bench.trial.record.RunRecord.positions`."""
+        found: list[tuple[int, str, int]] = []
+        for name, noted in notes.items():
+            found += zip(self._to_load_time(name, noted.position_times), repeat(name), noted.positions)
+        return sorted(found, key=itemgetter(0))
+
+    def _with_load_times(self, node: str, notes: Sequence[MarkNote]) -> Iterator[tuple[int, MarkNote]]:
+        return zip(self._to_load_time(node, [note.at for note in notes]), notes, strict=True)
+
     def _to_load_time(self, node: str, times: list[int]) -> list[int]:
         """Convert times on a node's clock to nanoseconds from the start of the load on the driver's clock."""
+        if not times:  # estimating a clock takes long after a long trial, and most clients note nothing
+            return []
         worker = self.supervisor.where[node].worker
         found = None if worker is None else self.supervisor.clocks.of(worker)
         return self.supervisor.recorders.moved(times, found)
@@ -421,9 +435,10 @@ def rescue(supervisor: Supervisor) -> History:
     if any(placement.worker is not None and placement.worker.place.node for placement in supervisor.generators):
         with suppress(HarnessError):
             found = answers(supervisor.ask_generators("load_report"), RESCUE_S, "for the history")
-            reports = {name: _decode(answer, type=LoadReport) for name, answer in found.items()}
-            if len(reports) == len(supervisor.generators) and supervisor.recorders.start:
-                return supervisor.recorders.merge(reports)
+            if len(found) == len(supervisor.generators) and supervisor.recorders.start:
+                fetcher = Fetcher(supervisor, RESCUE_S)
+                loads = {name: fetcher.load(name, _decode(answer, type=LoadReport)) for name, answer in found.items()}
+                return supervisor.recorders.merge(loads)
     return saved_history(supervisor)
 
 

@@ -115,7 +115,6 @@ class ProgramRun(LiveRun):
             self._start = monotonic_ns()
             self.supervisor.recorders.begin(self._start)
         self.injector.over = True
-        self.watch.enter("collecting the results", 4 * ANSWER_S)
         record = self._collect(self._start, max(1, min(monotonic_ns() - self._start, self.trial.duration)), "")
         record.cut_short = "it ended when a program broke the protocol"
         return record

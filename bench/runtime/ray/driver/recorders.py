@@ -117,7 +117,7 @@ class Recorders:
                 columns["clock"] = np.full(len(columns["process"]), self._number[placement.name], dtype=np.int8)
                 columns["slack"] = np.full(len(columns["process"]), slack, dtype=np.int64)
             for name, column in columns.items():
-                builder.columns[name].frombytes(column.tobytes())
+                builder.columns[name].frombytes(column.data.cast("B") if len(column) else b"")
             if told := reports[placement.name].details:
                 builder.details = (builder.details or {}) | unpacked(told)
         return builder.build()

@@ -7,7 +7,6 @@ from array import array
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
 from importlib import import_module
-from pathlib import Path
 from time import process_time_ns
 from typing import Any
 
@@ -28,11 +27,12 @@ from ..machine.alarm import Alarm
 from ..machine.hostclock import monotonic_ns
 from ..orders import LoadReport
 from .local import LocalNode
-from .saving import DETAILS, UP_TO
-from .storage import append_note
+from .saving import DETAILS, ENDED, FAILURES, UP_TO
 
 RETRY = 50_000_000
 """Nanoseconds after which a closed loop tries again if its client is down."""
+MOST_COMPARED = 250_000
+"""Rows of a history up to which a final read looks for missing writes in it. The process answers nothing meanwhile."""
 _LATENESS_SAMPLES = 20_000
 
 _encode = msgspec.msgpack.Encoder().encode
@@ -85,7 +85,7 @@ class Generator:
         self._cpu_began = 0
         self._cpu = 0.0
         self._saved_rows = 0
-        self._saving = False
+        self._saved_failures: dict[str, int] = {}
         self._opened = 0
 
     def start(self, at: int) -> None:
@@ -280,6 +280,10 @@ class Generator:
                 while self._probes:
                     self._served.clear()
                     await self._served.wait()
+        if order.compare and len(self.load.builder) > MOST_COMPARED:
+            # Assuming a loss only makes the clients read again, which is quicker than finding out.
+            seen = final.seen(msgspec.structs.replace(order, compare=False), self._kind, self._duration)
+            return "loss" if seen == "answers" else seen
         return final.seen(order, self._kind, self._duration)
 
     def _final_read(self, order: Order) -> FinalRead | None:
@@ -309,46 +313,53 @@ class Generator:
         later becomes another row (see :func:`bench.history.storage.settle`). The saved rows therefore always form a
         complete history.
         """
-        if not self._started:
+        if not self._started and not self._ended:
             return b""
         columns = self.load.builder.columns
         first, self._saved_rows = self._saved_rows, len(self.load.builder)
         opened, self._opened = self.load.opened(self._opened)
         note = {UP_TO: self._now().to_bytes(8, "little", signed=True)}
         if first != self._saved_rows or len(opened):
+            note[ENDED] = (self._saved_rows - first).to_bytes(8, "little")
             for name, column in columns.items():
                 note[name] = (column[first : self._saved_rows] + opened.columns[name]).tobytes()
             if details := self.load.told(columns["argument"][first : self._saved_rows] + opened.columns["argument"]):
                 note[DETAILS] = details
+        if failures := self._unsaved_failures():
+            note[FAILURES] = _encode(failures)
         return _encode(note)
 
-    def save(self, path: Path) -> None:
-        """Append the unsaved rows to the file in another thread, so that the history survives if this process dies."""
-        if not self._saving and (rows := self.unsaved()):
-            self._saving = True
-            asyncio.get_running_loop().run_in_executor(None, self._append, path, rows)
+    def _unsaved_failures(self) -> dict[str, list[int]]:
+        found = {}
+        for reason, times in self.load.failures.items():
+            if new := times[self._saved_failures.get(reason, 0) :]:
+                found[reason], self._saved_failures[reason] = new, len(times)
+        return found
 
-    def _append(self, path: Path, rows: bytes) -> None:
-        try:
-            with path.open("ab", buffering=0) as file:
-                append_note(file.fileno(), (rows,))
-        finally:
-            self._saving = False
+    def end(self) -> LoadReport:
+        """End the load. Operations that are still in flight get an unknown outcome.
 
-    def report(self) -> LoadReport:
-        """End the load and return its report. Operations that are still in flight get an unknown outcome."""
+        Returns the report without all that grows with the trial's length, which :meth:`unsaved` has or will return.
+        """
         self._ended = True
         abandoned = self.load.abandon(self._now())
         self._end_preloading(self._now() + preload.GAP)  # if the trial ended before its load
         step = max(1, len(self._lateness) // _LATENESS_SAMPLES)
-        columns = self.load.builder.columns
         return LoadReport(
-            columns={name: column.tobytes() for name, column in columns.items()},
+            columns={},
             offered=self.load.offered,
             shed=self.load.shed,
             lateness=tuple(self._lateness[::step]),
             cpu=self._cpu,
             abandoned=abandoned,
+        )
+
+    def report(self) -> LoadReport:
+        """End the load, and return its report with the whole history."""
+        report, columns = self.end(), self.load.builder.columns
+        return msgspec.structs.replace(
+            report,
+            columns={name: column.tobytes() for name, column in columns.items()},
             failures=self.load.failures,
             details=self.load.told(columns["argument"]),
         )

@@ -37,8 +37,8 @@ from ..machine.signaller import state_of
 from ..machine.timeserver import answer_time
 from ..machine.usage import usage
 from ..orders import Conditions, Greeting, HostReport, NodeStatus, Peers, Plan, Started
-from .local import ADMIN, CPU, FENCED
-from .saving import history_file, read_from
+from .local import ADMIN, CPU, EMITTED, FENCED, MARKS
+from .saving import HistoryFile, history_file, listed, read_from
 from .stage import Stage
 
 CONNECT_S = 2.0
@@ -69,6 +69,7 @@ class Host:
         self._door = Door(self._hub)
         self._alarm: Any = None
         self._stage: Stage | None = None
+        self._history: HistoryFile | None = None
         self._prepared = asyncio.Event()
         self._crashes = 0  # orders to crash nodes that were carried out in this trial
         self._answers_time = False
@@ -144,6 +145,7 @@ class Host:
             self._stage = ProgramStage(plan, self._alarm, self._machine)
         else:
             self._stage = Stage(plan, self._alarm, self._machine)
+        self._history = HistoryFile(history_file(plan.folder, plan.host))
         self._cpu_began = process_time_ns()
         gc.collect()  # of the last trial
         self._gc_pause = self._gc_total = self._late_before = 0
@@ -187,12 +189,17 @@ class Host:
     async def end(self, remove: bool = True) -> None:
         """Leave the trial; nothing of it stays in this process, nor on disk if ``remove``."""
         stage, self._stage = self._stage, None
+        history, self._history = self._history, None
         self._prepared.clear()
-        if stage is None:
+        if stage is None or history is None:
             return
         self._alarm.clear()
         stage.close()
+        history.close()
         if remove:
+            for path in (history.path, *stage.wires.tap.recorded()):
+                with suppress(OSError):
+                    path.unlink()
             for name in stage.plan.nodes:
                 shutil.rmtree(Path(stage.plan.folder) / name, ignore_errors=True)
 
@@ -348,15 +355,23 @@ class Host:
         return await self.stage.generator.read_back(order)
 
     async def load_report(self) -> bytes:
-        """End the load; returns a :class:`bench.runtime.ray.orders.LoadReport`."""
-        assert self.stage.generator is not None
-        return _encode(self.stage.generator.report())
+        """End the load; returns a :class:`bench.runtime.ray.orders.LoadReport` that names the history's file."""
+        assert self.stage.generator is not None and self._history is not None
+        report = self.stage.generator.end()
+        self._save_history(self.stage)
+        return _encode(msgspec.structs.replace(report, saved=self._history.listed()))
 
-    async def saved_history(self, offset: int) -> bytes:
-        """A piece of the file to which this generator's history is saved while it runs; see :mod:`.saving`."""
-        if self._stage is None:
+    def _save_history(self, stage: Stage) -> None:
+        if stage.generator is not None and self._history is not None and (note := stage.generator.unsaved()):
+            self._history.append(note)
+
+    async def saved_piece(self, name: str, offset: int) -> bytes:
+        """A piece of a file below the trial's folder; see :mod:`.saving`."""
+        if self._stage is None or self._history is None:
             return b""
-        path = history_file(self._stage.plan.folder, self._stage.plan.host)
+        path = Path(self._stage.plan.folder) / name
+        if path == self._history.path:
+            return await self._history.read(offset)
         return await asyncio.get_running_loop().run_in_executor(None, read_from, path, offset)
 
     # --- observing ---------------------------------------------------------------------------------------------------
@@ -371,10 +386,13 @@ class Host:
         self._save_cpu(stage)
         lateness = self._alarm.lateness[self._late_before :]
         step = max(1, len(lateness) // LATENESS_SAMPLE)
+        nodes = tuple(node.report() for node in stage.nodes.values())
+        folder = Path(stage.plan.folder)
+        notes = (node.folder / name for node in stage.nodes.values() for name in (MARKS, EMITTED))
         return _encode(
             HostReport(
                 host=stage.plan.host,
-                nodes=tuple(node.report() for node in stage.nodes.values()),
+                nodes=nodes,
                 timer_lateness=tuple(lateness[::step]),
                 timer_latest=max(lateness, default=0),
                 gc_pause=self._gc_pause,
@@ -382,12 +400,13 @@ class Host:
                 refused=stage.wires.refused,
                 stale=stage.wires.stale,
                 generates=stage.generator is not None,
-                machine=(self._sensor or Sensor()).report(self._machine, self._ip, Path(stage.plan.folder)),
+                machine=(self._sensor or Sensor()).report(self._machine, self._ip, folder),
                 links_busy=stage.wires.load_busy,
                 links_busy_later=dict(stage.wires.busy() - stage.wires.busy_at_load_end),
                 delays=stage.wires.tallies.samples(),
                 recording=stage.wires.tap.cost,
-                messages=stage.wires.tap.recorded(),
+                notes=listed(folder, notes),
+                messages=listed(folder, stage.wires.tap.recorded()),
             )
         )
 
@@ -405,8 +424,7 @@ class Host:
             for node in stage.nodes.values():
                 node.save_notes()
                 node.count_turns()
-            if stage.generator is not None:
-                stage.generator.save(history_file(stage.plan.folder, stage.plan.host))
+            self._save_history(stage)
             # a generator may have hundreds of nodes, and its counters need not outlive it
             pause = HOUSEKEEPING if stage.generator is None else 4 * HOUSEKEEPING
             self._alarm.at(monotonic_ns() + pause, self._housekeeping, stage)

@@ -47,6 +47,8 @@ LOAD_END, LOAD_BEGUN, LOAD_OVER = 14, 15, 16
 _KEPT = 17
 _WALL = 3 * _KEPT
 """The place of the wall clock's offset, as the node's first process read it."""
+MARKS, EMITTED = "marks", "emitted"
+"""The files, in a node's folder, of its marks and of its events."""
 _COUNTERS = 64
 _FLAGS = os.O_CREAT | os.O_CLOEXEC
 _SYNC_SAMPLE = 2000
@@ -58,7 +60,6 @@ _PERIOD = 10_000_000
 """ns: length of the cycle in which a slow node that shares its process works and rests."""
 
 _encode = msgspec.msgpack.Encoder().encode
-_read_mark = msgspec.msgpack.Decoder(MarkNote).decode
 
 
 class LocalNode:
@@ -316,7 +317,7 @@ class LocalNode:
     def save_notes(self) -> None:
         """Write the marks made so far to a file, which outlives this process."""
         if self._notes:
-            self._append("marks", self._notes)
+            self._append(MARKS, self._notes)
             self._notes.clear()
 
     def emit(self, emitted: Iterable[tuple[int | None, Any]]) -> None:
@@ -335,7 +336,7 @@ class LocalNode:
         elif any(type(event) in UNDER_WAY for event in events):
             self.pending_at = max(self.pending_at, now - QUIET)  # such an event holds a run up for QUIET only
         if self._emitted < 0:
-            self._emitted = os.open(self.folder / "emitted", os.O_WRONLY | os.O_APPEND | _FLAGS, 0o644)
+            self._emitted = os.open(self.folder / EMITTED, os.O_WRONLY | os.O_APPEND | _FLAGS, 0o644)
         append_note(self._emitted, [_event_note(now, event) for event in events])
 
     def crashed(self, text: str) -> None:
@@ -356,7 +357,7 @@ class LocalNode:
             os.close(file)
 
     def report(self) -> NodeReport:
-        """The report on all lives of this node."""
+        """The report on all lives of this node. Its marks and events so far are then in their files."""
         self.save_notes()
         self.count_turns()
         count = self.counters
@@ -364,7 +365,6 @@ class LocalNode:
         step = max(1, len(times) // _SYNC_SAMPLE)
         return NodeReport(
             name=self.name,
-            marks=tuple(_read_mark(note) for note in read_notes(self.folder / "marks")),
             crashes=tuple(note.decode(errors="replace") for note in read_notes(self.folder / "crashes")),
             turns=count[TURNS],
             to_servers=count[TO_SERVERS],
@@ -381,7 +381,6 @@ class LocalNode:
             sync_times=tuple(times[::step]),
             longest_sync=max(times, default=0),
             load=self.load_cost(),
-            emitted=tuple(_read_mark(note) for note in read_notes(self.folder / "emitted")),
             program=self.program_report(),
             cut_by=tuple(map(int, read_notes(self.folder / "cuts"))),
         )

@@ -69,9 +69,9 @@ class ProgramGenerator(Generator):
         await self._all_answered()
         return await super().read_back(order)
 
-    def report(self) -> LoadReport:
-        """See :meth:`Generator.report`."""
-        return msgspec.structs.replace(super().report(), unsent=self._unsent)
+    def end(self) -> LoadReport:
+        """See :meth:`Generator.end`."""
+        return msgspec.structs.replace(super().end(), unsent=self._unsent)
 
     def _final_read(self, order: Order) -> FinalRead | None:
         if self._kind.name == KAFKA and isinstance(self.load, KindLoad) and self.load.unread():

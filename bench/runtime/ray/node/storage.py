@@ -241,9 +241,14 @@ def _merged(writes: list[Write]) -> list[Write]:
     return merged
 
 
+def framed(notes: Iterable[bytes]) -> bytes:
+    """The notes, each after its length."""
+    return b"".join(len(note).to_bytes(4, "little") + note for note in notes)
+
+
 def append_note(fd: int, notes: Iterable[bytes]) -> None:
     """Append length-prefixed notes to a file in one unsynced write: they outlive the process, not the machine."""
-    os.write(fd, b"".join(len(note).to_bytes(4, "little") + note for note in notes))
+    os.write(fd, framed(notes))
 
 
 def read_notes(path: Path) -> list[bytes]:
@@ -251,13 +256,27 @@ def read_notes(path: Path) -> list[bytes]:
     return split_notes(path.read_bytes() if path.exists() else b"")[0]
 
 
-def split_notes(data: bytes) -> tuple[list[bytes], int]:
+def split_notes(data: bytes | bytearray) -> tuple[list[bytes], int]:
     """The complete notes, and where the last of them ends."""
     notes, offset = [], 0
     while offset + 4 <= len(data):
         end = offset + 4 + int.from_bytes(data[offset : offset + 4], "little")
         if end > len(data):
             break
-        notes.append(data[offset + 4 : end])
+        notes.append(bytes(data[offset + 4 : end]))
         offset = end
     return notes, offset
+
+
+class Notes:
+    """Finds the notes of a file that is read in pieces. A note may be longer than a piece."""
+
+    def __init__(self) -> None:
+        self._begun = bytearray()
+
+    def completed_by(self, piece: bytes) -> list[bytes]:
+        """Take the next piece, and return the notes that end in it."""
+        self._begun += piece
+        notes, end = split_notes(self._begun)
+        del self._begun[:end]
+        return notes

@@ -108,10 +108,10 @@ class Tap:
             self.cost += self._spent + monotonic_ns() - began
         self._spent = 0
 
-    def recorded(self) -> tuple[bytes, ...]:
-        """What each incarnation of this host has recorded."""
+    def recorded(self) -> list[Path]:
+        """The files with what each incarnation of this host has recorded."""
         self._save()
-        return tuple(each.read_bytes() for each in self._folder.glob(self._pattern))
+        return list(self._folder.glob(self._pattern))
 
     def close(self) -> None:
         """Record nothing more, and leave the trial's folder alone."""

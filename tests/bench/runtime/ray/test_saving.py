@@ -88,6 +88,17 @@ def test_a_generator_that_is_ahead_waits_for_those_whose_values_it_saw() -> None
     assert judged(history_of(first)) == "valid"
 
 
+def test_an_operation_that_waits_is_taken_once_as_under_way_and_once_with_its_end() -> None:
+    joined = Joined(["g1"])
+    joined.margin = 100
+    joined.add("g1", note(10, write(0, 1, 2, 9)))
+    assert history_of(joined.take()).completed.tolist() == [NEVER]
+    joined.add("g1", note(50))
+    assert joined.take() == {}
+    joined.add("g1", note(110))
+    assert history_of(joined.take()).completed.tolist() == [9]
+
+
 def test_an_idle_generator_holds_nobody_up() -> None:
     joined = Joined(["g1", "g2"])
     joined.add("g1", note(10, write(0, 1, 2, 9)))

@@ -20,7 +20,7 @@ from bench.runtime.ray.machine.alarm import Alarm
 from bench.runtime.ray.node import stage as stage_module
 from bench.runtime.ray.node.stage import Stage
 from bench.runtime.ray.node.storage import read_notes
-from bench.runtime.ray.orders import Address, Conditions, Event, LinkTrouble, NodeTrouble, Peers, Plan
+from bench.runtime.ray.orders import Address, Conditions, Event, LinkTrouble, MarkNote, NodeTrouble, Peers, Plan
 from bench.trial import Trial
 from protocols.events import Granted
 from protocols.node import Context, Durable, Fenced, Node, on, on_disconnect, on_event, on_timer
@@ -263,6 +263,10 @@ def test_a_fence_is_reported_and_confirmed(tmp_path: Path) -> None:
     run(scenario, tmp_path)
 
 
+def emitted_in(folder: Path) -> list[MarkNote]:
+    return [msgspec.msgpack.decode(note, type=MarkNote) for note in read_notes(folder / "emitted")]
+
+
 def test_what_a_root_emits_is_on_file_at_once_and_outlives_its_node(tmp_path: Path) -> None:
     async def scenario(both: Pair) -> None:
         local, stage = both.local("n2"), both.stage_of("n2")
@@ -275,7 +279,7 @@ def test_what_a_root_emits_is_on_file_at_once_and_outlives_its_node(tmp_path: Pa
         stage.boot(local)
         local.engine.emit(Odd(3))
         stage._release(local, local.engine)
-        one, strange, two = local.report().emitted
+        one, strange, two = emitted_in(local.folder)
         assert (one.name, one.fields, two.fields) == ("Odd", {"number": 1}, {"number": 3})
         assert strange.name == "dict" and "1180591620717411303424" in strange.fields["value"]
         assert before <= one.at <= strange.at <= two.at <= monotonic_ns()
@@ -291,7 +295,7 @@ def test_a_pause_between_a_grant_and_its_record_does_not_lengthen_the_hold(tmp_p
         sleep(0.02)  # as by SIGSTOP, in the middle of a turn
         local.engine.emit(Granted("k0", 1, waited=0, lasts=10_000_000))
         stage._release(local, local.engine)
-        (note,) = local.report().emitted
+        (note,) = emitted_in(local.folder)
         assert note.at - note.fields["waited"] <= read
         assert note.at + note.fields["lasts"] <= read + 10_000_000
 
