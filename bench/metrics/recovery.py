@@ -292,10 +292,14 @@ def recoveries(
 
 @dataclass(frozen=True)
 class _Responses:
-    """Response times in ns of all operations by their intended start; infinite of those not served."""
+    """Response times in ns of all operations by their intended start; infinite of those not served.
+
+    ``over`` is the time by which each operation and all earlier ones had ended.
+    """
 
     intended: NDArray[np.int64]
     completed: NDArray[np.int64]
+    over: NDArray[np.int64]
     took: NDArray[np.float64]
     bound: float
 
@@ -312,7 +316,8 @@ class _Responses:
             return None
         usual = float(before[-(-99 * len(before) // 100) - 1])
         completed = history.completed[order].astype(np.int64)
-        return cls(intended, completed, took, BACK_WITHIN * usual) if np.isfinite(usual) else None
+        over = np.maximum.accumulate(np.maximum(intended, completed))
+        return cls(intended, completed, over, took, BACK_WITHIN * usual) if np.isfinite(usual) else None
 
     def back(self, fault: int, begins: int, limit: int) -> float | None:
         """Seconds from the fault until the first of ``WINDOW`` operations in a row whose p99 is as usual.
@@ -320,7 +325,9 @@ class _Responses:
         By then every slow operation that was under way has been answered (or given up): a closed loop has hardly any
         operation in an outage, each client waits for one that began before it.
         """
-        inside = ((self.intended >= begins) | (self.completed > begins)) & (self.intended < limit)
+        # A long trial may have thousands of faults, so each looks only at the operations near it.
+        first, last = self.over.searchsorted(begins), self.intended.searchsorted(limit)
+        inside = first + np.flatnonzero((self.intended[first:last] >= begins) | (self.completed[first:last] > begins))
         at = self.intended[inside]
         slow = self.took[inside] > self.bound
         counted = np.concatenate(([0], np.cumsum(slow)))

@@ -98,13 +98,15 @@ class Waits(NamedTuple):
         """
         if fault.end is not None and fault.end - fault.start > BRIEF:  # else it is a single action
             limit = min(limit, fault.end)
-        during = np.flatnonzero((self.ends > fault.start) & (self.starts < limit))
+        during = np.arange(self.ends.searchsorted(fault.start, "right"), self.starts.searchsorted(limit))
         if not len(during):
             return None
         longest = int(during[self.lengths[during].argmax()])
+        if longest == during[0] or self.lengths[longest] <= BRIEF:  # this spares most faults the quantile of all waits
+            return None
         before = self.lengths[1 : during[0]]  # the first wait is for the system to start
         usual = np.quantile(before if len(before) else self.lengths[during], 0.99, method="lower")
-        return longest if longest > during[0] and self.lengths[longest] > max(BRIEF, BEYOND_P99 * usual) else None
+        return longest if self.lengths[longest] > BEYOND_P99 * usual else None
 
 
 def watched_from(requests: Requests) -> int:

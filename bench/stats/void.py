@@ -221,8 +221,8 @@ def shortfall(trial: Trial, record: RunRecord, gap: outage.Unavailability | None
     if asked < MINIMUM_ASKED:
         return None
     history = record.history
-    ended = history.completed[(history.outcome == OK) | (history.outcome == FAIL)]
-    answered = sum(int(np.count_nonzero((ended >= start) & (ended <= stop))) for start, stop in calm)
+    ended = np.sort(history.completed[(history.outcome == OK) | (history.outcome == FAIL)])
+    answered = sum(int(ended.searchsorted(stop, "right") - ended.searchsorted(start)) for start, stop in calm)
     if answered >= MINIMUM_SHARE * asked - 3 * asked**0.5:
         return None
     return (
