@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from enum import StrEnum
 from typing import TYPE_CHECKING, Any, Literal
 
 import msgspec
@@ -66,6 +67,15 @@ class Call(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True
     argument: Any = None
 
 
+class Implied(StrEnum):
+    """A ``key_draw`` that comes from a file, not from the user. It equals the plain string, and is stored as that."""
+
+    YCSB = YCSB
+
+    def __repr__(self) -> str:
+        return repr(self.value)
+
+
 class Workload(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     """Exactly the operations of ``script`` if there is one; else an open loop if ``rate`` is given, else a closed loop.
 
@@ -88,6 +98,7 @@ class Workload(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
             clients. :func:`.shares.with_conflicts` sets it and ``keys``. Other workloads are encoded without it.
         preload: every key is written once before the load. These writes are checked, but not measured.
         key_draw: ``ycsb`` draws ``zipfian`` and ``latest`` as YCSB does. Unset, they follow a plain Zipf law.
+            If a workload file only implied it, a copy with another ``skew`` or without skewed keys has it unset.
         insert_share: with that draw, this share of the writes are inserts, which take the keys in turn.
     """
 
@@ -107,6 +118,12 @@ class Workload(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
     preload: bool | msgspec.UnsetType = msgspec.UNSET
     key_draw: str | msgspec.UnsetType = msgspec.UNSET
     insert_share: float | msgspec.UnsetType = msgspec.UNSET
+
+    def __post_init__(self) -> None:
+        """A draw that a file only implied gives way to a skew or a distribution with which YCSB cannot draw."""
+        if self.key_draw is Implied.YCSB and (self.skew != YCSB_SKEW or self.distribution not in SKEWED):
+            for name in ("key_draw", "insert_share"):
+                msgspec.structs.force_setattr(self, name, msgspec.UNSET)
 
     def __repr__(self) -> str:
         """As msgspec has it, without ``kind``, ``functions`` and the optional fields if they are unset."""
@@ -189,6 +206,7 @@ class Workload(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
             )
 
     def _check_draw(self) -> None:
+        self.__post_init__()  # older releases of msgspec do not call it in structs.replace
         if self.key_draw is not msgspec.UNSET and self.key_draw not in KEY_DRAWS:
             raise unknown_name("draw of keys", self.key_draw, KEY_DRAWS)
         check_share("insert_share", self.inserts)

@@ -20,7 +20,7 @@ load is ``--duration``, and not ``operationcount``.
 
 YCSB's ``zipfian`` is flatter than a Zipf law: the hottest of 1,000 keys gets 3.9% of the requests, not 12.9%. Its
 ``latest`` prefers the newest record for updates too. A file gets these draws, unless ``--distribution``, ``--skew`` or
-``--zipf`` is given without ``--key-draw ycsb``.
+``--zipf`` is given without ``--key-draw ycsb``, or a script replaces the workload's skew.
 """
 
 from __future__ import annotations
@@ -38,7 +38,7 @@ from ..units import listed
 from .choosing import HOT_KEYS, HOT_SHARE
 from .properties import Property, read_properties
 from .query import LONGEST
-from .spec import DISTRIBUTIONS, SKEWED, YCSB, Workload
+from .spec import DISTRIBUTIONS, SKEWED, YCSB, Implied, Workload
 
 PROPORTIONS = {"read": 0.95, "update": 0.05, "insert": 0.0, "scan": 0.0, "readmodifywrite": 0.0}
 """YCSB's operations, with their default proportions."""
@@ -94,7 +94,7 @@ def translate(path: Path, given: Collection[str] = (), key_draw: str | None = No
         "mix": ",".join(f"{name}={share:.7g}" for name, share in file.mix(shares).items()),
         "keys": file.records() if is_open("keys") else None,
         "distribution": file.distribution() if is_open("distribution") else None,
-        "key_draw": YCSB if as_ycsb else None,
+        "key_draw": Implied.YCSB if as_ycsb else None,
         "insert_share": round(inserts / (inserts + shares.get("update", 0.0)), 6) if as_ycsb and inserts else None,
         "value_bytes": None if "scan" in shares else max(SMALLEST, file.record_bytes()),
         "clients": file.count("threadcount", 0) or None,

@@ -5,6 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
+from msgspec.structs import replace
 
 import bench
 from bench.cli.axes import Subject
@@ -80,6 +81,16 @@ def test_our_options_keep_their_plain_draw(tmp_path: Path, option: dict[str, obj
     found = load(saved(tmp_path, SHOP), **option)
     assert (found.distribution, found.draws_as_ycsb, found.inserts) == ("zipfian", False, 0)
     assert "key_draw" not in repr(found)
+
+
+@pytest.mark.parametrize("option", [{"skew": 0.5}, {"distribution": "uniform"}])
+def test_a_draw_that_the_file_implied_gives_way_in_a_script_too(tmp_path: Path, option: dict[str, object]) -> None:
+    path = saved(tmp_path, SHOP)
+    found = replace(load(path), **option)
+    found.validate()
+    assert found == load(path, **option)
+    with pytest.raises(UsageError, match=r"key.draw"):
+        replace(load(path, key_draw="ycsb"), **option).validate()
 
 
 def test_another_distribution_may_be_drawn_as_by_ycsb(tmp_path: Path) -> None:
