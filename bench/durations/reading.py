@@ -7,13 +7,13 @@ import re
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import replace
-from functools import lru_cache
 from pathlib import Path
 
 from ..errors import UsageError
 from ..network.aggregates import aggregate_above
 from ..network.measured import is_file
 from ..network.mtr import last_hops
+from ..network.once import once_per_file
 from ..network.quantities import DAY, Numbers
 from ..network.tables import NoMeasurement, opened, printed, unquoted
 from .columns import read_table
@@ -66,7 +66,7 @@ def read_durations(name: str | Path, kind: Kind = "pause") -> Durations:
         found = _worst_machine(path, kind)
     else:
         with unquoted(path):
-            found = _read(path, kind, part, _version(path))
+            found = _read(path, kind, part)
     if over:
         found = replace(found, observed_s=_said_time(path, over, found))
     _refuse_impossible(path, found, kind)
@@ -89,17 +89,8 @@ def _said_time(path: Path, text: str, found: Durations) -> float:
     return value * unit
 
 
-def _version(path: Path) -> tuple[int, ...]:
-    try:
-        stat = path.stat()
-    except OSError:
-        return ()
-    return stat.st_dev, stat.st_ino, stat.st_size, stat.st_mtime_ns
-
-
-@lru_cache(maxsize=8)
-def _read(path: Path, kind: Kind, part: str, version: tuple[int, ...]) -> Durations:
-    """Every cell of a sweep asks for the same file; ``version`` tells the cache when it has changed."""
+@once_per_file
+def _read(path: Path, kind: Kind, part: str) -> Durations:
     source = opened(path)
     numbered = printed(source)
     lines = [line for _, line in numbered]
@@ -162,7 +153,7 @@ def _worst_machine(folder: Path, kind: Kind) -> Durations:
     paths = [path for path in sorted(folder.glob(pattern)) if len(opened(path).text.split()) > 1]
     if not paths or kind == "job":
         raise UsageError(f"{folder} is a folder without {kind}s that bench measure wrote: name a file")
-    tables = {path.name: _read(path, kind, "", _version(path)) for path in paths}
+    tables = {path.name: _read(path, kind, "") for path in paths}
     name = max(tables, key=lambda each: tables[each].longest)
     return replace(tables[name], source=f"{name}, which has the longest")
 

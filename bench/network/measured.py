@@ -79,7 +79,7 @@ from .latency import Empirical
 from .links import Measured, Pair, Summary, factor_of, is_log, links_in, read_links, unit_of_trips
 from .losses import zero_is_loss
 from .mtr import last_hops
-from .pings import read_pings
+from .once import once_per_file
 from .placement import folded, region_named
 from .presets import NETWORKS, SIGMA, network
 from .quantities import unit_of, words
@@ -93,6 +93,7 @@ from .traces import (
     gap_in,
     hidden_outage,
     pings_in_table,
+    printed_pings,
     quantiles,
     read_file,
     read_trace,
@@ -189,6 +190,11 @@ def read_network(path: Path, regions: Sequence[str] | None = None, order: str = 
     Raises:
         UsageError: with the line that is wrong, or the pair that is missing.
     """
+    return _network(path, None if regions is None else tuple(regions), order)
+
+
+@once_per_file
+def _network(path: Path, regions: tuple[str, ...] | None, order: str) -> Network:
     found, names = _read(path, regions, order)
     rtt = tuple(tuple(_between(path, found, one, other) for other in names) for one in names)
     count = _fitted_count(names)
@@ -250,6 +256,7 @@ def _delays(found: Measured, one: str, other: str, count: int) -> Empirical | No
     return Empirical(samples, loss if found.directed else each_way(loss))
 
 
+@once_per_file
 def _measured(path: Path, order: str, choosing: bool) -> Measured:
     source = opened(path)
     if last_hops(source):
@@ -277,23 +284,28 @@ def logged_network(text: str, order: str = "time") -> Network | None:
         return None
     if file != text:
         return network_of(text, order)
+    return _logged_network(Path(file), order)
+
+
+@once_per_file
+def _logged_network(path: Path, order: str) -> Network | None:
     with suppress(UsageError):
-        if is_log(table := _table(Path(file))) and links_in(table) > 1:
-            return read_network(Path(file), None, order)
+        if is_log(table := _table(path)) and links_in(table) > 1:
+            return read_network(path, None, order)
     return None
 
 
+@once_per_file
 def places_in(path: Path) -> str:
     """A hint where the latencies of a file come from several places, each of which could have its own; else empty."""
-    source = opened(path)
-    pings, what = read_pings(line for _, line in source.lines((), damaged=True)), "hosts"
+    pings, what = printed_pings(path), "hosts"
     if pings is None:
         with suppress(UsageError):
             regions = read_network(path).regions
             if regions is not None and len(regions.names) > 2:
                 return "round trips between regions are mixed on every link"
         with suppress(UsageError):
-            pings, what = pings_in_table(path, source.text, "random"), "links"
+            pings, what = pings_in_table(path, opened(path).text, "random"), "links"
     count = len({each.host for each in pings or ()})
     return f"pings of {count} {what} are mixed on every link" if count > 1 else ""
 
@@ -302,7 +314,7 @@ def doubts_about(path: Path, order: str = "time") -> list[str]:
     """What a user should know about how a file of latencies was read."""
     found = read_file(path, order)
     if not found.single:
-        return found.notes
+        return list(found.notes)
     said = [*found.notes, *hidden_outage(found.pings, order), *gap_in(found.pings)]
     if mixed := places_in(path):
         said.append(f"{mixed}; --network takes a table from,to,rtt_ms that has every pair, and gives each its own")
@@ -329,10 +341,11 @@ def network_fit(text: str, order: str = "time") -> list[str]:
     return fit_notes(links, directed=found.directed)
 
 
+@once_per_file
 def times_one_link(path: Path) -> bool:
     """Whether a file has round trips one after the other, of pings or with their times, and none between regions."""
     source = opened(path)
-    if last_hops(source) or read_pings(line for _, line in source.lines((), damaged=True)) is not None:
+    if last_hops(source) or printed_pings(path) is not None:
         return True
     if totals_in(line for _, line in source.lines((), damaged=True))[0]:
         return True
@@ -391,7 +404,7 @@ def _matrix(table: Table, choosing: bool) -> Measured:
     units = [unit_of(found[1]) if name not in labels and (found := _UNIT.search(name)) else 0 for name in header[1:]]
     names = tuple(_UNIT.sub("", name) if unit else name for name, unit in zip(header[1:], units, strict=True))
     if not labels & set(names) and not (ways(title) and unit_of(title)):
-        if read_pings(line for _, line in opened(table.path).lines((), damaged=True)):
+        if printed_pings(table.path):
             raise UsageError(f"{table.path} is what ping printed: --latency takes it; --network takes {_FORM}")
         table.refuse(line, "the header is neither 'rtt_ms,REGION,REGION,...' nor 'from,to,rtt_ms' (or _s, _us)")
     if not names or not all(names) or len(set(names)) < len(names):

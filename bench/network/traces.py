@@ -22,6 +22,7 @@ from .columns import batches_in, host_columns
 from .latency import Empirical, Trace
 from .losses import is_about_loss, losses_in, without_zeros
 from .mtr import last_hops, pings_of, told
+from .once import once_per_file
 from .pings import Ping, alternates, disagreement, lists_changes, read_pings, what_is_missing, without_a_line
 from .quantities import UNITS, spread, step_of, unit_of, words
 from .round_trips import MOST_DELAYS, one_way_delays
@@ -76,6 +77,13 @@ class PingFile(NamedTuple):
     lost_too: int = 0
 
 
+@once_per_file
+def printed_pings(path: Path) -> list[Ping] | None:
+    """The pings in the output of ``ping`` or ``fping``; None if the file is something else."""
+    return read_pings(line for _, line in opened(path).lines((), damaged=True))
+
+
+@once_per_file
 def read_file(path: Path, order: str) -> PingFile:
     """The pings of a report of ``mtr``, of the output of ``ping``, or of a table.
 
@@ -87,7 +95,7 @@ def read_file(path: Path, order: str) -> PingFile:
         probes, lost = pings_of(hops)
         return PingFile([each._replace(loss=lost) for each in probes], [told(hops)], single=False)
     lines = [line for _, line in source.lines((), damaged=True)]
-    pings = read_pings(lines)
+    pings = printed_pings(path)
     batches, lost = ([], 0.0) if pings else totals_in(line for _, line in printed(source))
     if batches:
         note = f"The file has only the totals of {plural(len(batches), 'run')}, so delays are fitted to those."
@@ -109,6 +117,11 @@ def read_trace(path: Path, order: str = "time") -> Empirical:
     """See :func:`bench.network.measured.read_latency`; ``order``: one of :data:`ORDERS`."""
     if order not in ORDERS:
         raise unknown_name("order of a trace", order, ORDERS)
+    return _trace(path, order)
+
+
+@once_per_file
+def _trace(path: Path, order: str) -> Empirical:
     found = read_file(path, order)
     pings, unlisted, lost_too = found.pings, found.unlisted, found.lost_too
     if all(each.rtt is None for each in pings):
