@@ -18,6 +18,7 @@ from typing import Any
 import msgspec
 
 from . import limits
+from .atomic import write_file
 
 FOLDER = Path("docs") / "reference"
 PAGES: dict[str, tuple[str, tuple[str, ...]]] = {
@@ -381,7 +382,7 @@ def main(arguments: list[str]) -> int:
             stale.append(name)
             if "--check" not in arguments:
                 path.parent.mkdir(parents=True, exist_ok=True)
-                path.write_text(text)
+                write_file(path, text)
     if "--check" in arguments and stale:
         print(f"docs/reference is not up to date ({', '.join(stale)}): python -m bench.reference", file=sys.stderr)
         return 1

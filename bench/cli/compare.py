@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 
 import click
 
+from ..atomic import write_file
 from ..literal import print_json
 from ..options import NUMBER, option, verb
 
@@ -109,7 +110,7 @@ def write(found: Comparison, to: str | None) -> None:
     if to == "-":
         print_json(data)
     else:
-        Path(to).write_bytes(data)
+        write_file(Path(to), data)
 
 
 def read_baseline(name: str, force: bool) -> Side:

@@ -11,6 +11,7 @@ from typing import Any
 
 import click
 
+from ..atomic import write_file
 from ..errors import EXIT_UNKNOWN, EXIT_VALID, EXIT_VIOLATION, UsageError, worst_exit
 from ..options import option, verb
 from ..platforms import usable_cores
@@ -131,7 +132,7 @@ def command(protocols: tuple[str, ...], every: bool, out: str, json_to: str | No
         click.echo(coverage_output.as_json(results, settings), nl=False)
     else:
         if json_to is not None:
-            Path(json_to).write_bytes(coverage_output.as_json(results, settings))
+            write_file(Path(json_to), coverage_output.as_json(results, settings))
         click.echo(coverage_output.summary(results))
     endings = [run.ending for result in results for run in result.real_not_valid]
     return worst_exit([EXIT_VALID, *(EXIT_UNKNOWN if each == "unknown" else EXIT_VIOLATION for each in endings)])

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING
 
 import msgspec
 
+from ..atomic import write_file
 from ..errors import EXIT_USAGE, HarnessError, worst_exit
 from ..execution.preloads import announcement
 from ..literal import print_json
@@ -229,7 +230,7 @@ def _deliver(
         if output.json_to == "-":
             print_json(_json(result))
         elif output.json_path is not None:
-            output.json_path.write_bytes(_json(result))
+            write_file(output.json_path, _json(result))
     finally:
         _show(result, record, found, output, folder, options, address)
 

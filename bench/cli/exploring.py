@@ -12,6 +12,7 @@ from rich.text import Text
 from protocols.family import Family
 from protocols.requests import Cas, Read, Transaction, Write
 
+from ..atomic import write_file
 from ..console import Console
 from ..errors import EXIT_UNKNOWN, EXIT_VALID, EXIT_VIOLATION, UsageError
 from ..hunt.explore.canonical import NotComparable
@@ -221,4 +222,4 @@ def _write_json(to: str, trial: Trial, scope: Scope, found: Found) -> None:
     if to == "-":
         print_json(content)
     else:
-        Path(to).write_bytes(content)
+        write_file(Path(to), content)

@@ -17,6 +17,7 @@ from ..errors import HarnessError
 from ..platforms import usable_cores
 from ..run import run_trial
 from ..trial import Result, Trial
+from ..trial.bulk import Shared
 from ..trial.mutation import find_mutant, load_family
 from .build import SHAPED_BY_SEED, RunOptions, build_trial
 
@@ -128,11 +129,11 @@ def _search(options: RunOptions, say: Callable[[str], None], executor: Executor,
             yield msgspec.json.encode(build_trial(replace(options, seed=seed)))
             seed += 1
 
-    results = []
+    results, shared = [], Shared()
     for seed, answer in enumerate(in_order(trials(), executor), 1):
         if isinstance(answer, str):
             raise HarnessError(f"seed {seed}: {answer}")
-        results.append(result := msgspec.json.decode(answer, type=Result))
+        results.append(result := shared.result(msgspec.json.decode(answer, type=Result)))
         if result.error is not None:
             raise HarnessError(f"seed {seed}: {result.error}")
         if result.verdict == "invalid":

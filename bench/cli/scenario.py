@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any
 import msgspec
 from rich.text import Text
 
+from ..atomic import write_file
 from ..console import Console
 from ..errors import EXIT_VALID, EXIT_VIOLATION, UsageError
 from ..history.history import NEVER
@@ -105,7 +106,7 @@ def _write(content: bytes, to: str) -> None:
     if to == "-":
         print_json(content)
     else:
-        Path(to).write_bytes(content)
+        write_file(Path(to), content)
 
 
 def show_steps(

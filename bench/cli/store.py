@@ -23,6 +23,7 @@ from ..uris import is_uri, redacted
 
 if TYPE_CHECKING:
     from ..trial.record import RunRecord
+from ..atomic import write_file
 from ..trial.void import stored_cause
 
 RUNS = Path("runs")
@@ -104,7 +105,7 @@ def begin(trial: Trial) -> Path:
         except FileExistsError:
             attempt += 1
             folder = RUNS / f"{name}-{attempt}"
-    (folder / TRIAL).write_bytes(msgspec.json.format(msgspec.json.encode(trial), indent=2) + b"\n")
+    write_file(folder / TRIAL, msgspec.json.format(msgspec.json.encode(trial), indent=2) + b"\n")
     return folder
 
 
@@ -131,22 +132,13 @@ def keep(
     if record is not None and (traced := spans_of(record)):
         spans.write_spans(traced, folder / spans.STORED)
     if record is not None and record.recording is not None:
-        _write_whole(folder / messages.STORED, messages.as_text(record.recording))
+        write_file(folder / messages.STORED, messages.as_text(record.recording))
     if record is not None:
         write_logs(record.logs, folder)
-    _write_whole(folder / OBSERVED, msgspec.json.encode(observed(result)) + b"\n")
-    _write_whole(folder / RESULT, encode(result))
+    write_file(folder / OBSERVED, msgspec.json.encode(observed(result)) + b"\n")
+    write_file(folder / RESULT, encode(result))
     (folder / (HISTORY + UNFINISHED)).unlink(missing_ok=True)
     return result, folder
-
-
-def _write_whole(path: Path, data: bytes) -> None:
-    """Write a file or leave none: half of it would make the rest of the run unreadable."""
-    try:
-        path.write_bytes(data)
-    except OSError:
-        path.unlink(missing_ok=True)
-        raise
 
 
 def keep_partial(folder: Path, history: History | None) -> Path | None:

@@ -46,6 +46,7 @@ class Recorder:
 
     def row(self, key: str, job: Job, result: Result) -> Row:
         """Build the row of a finished trial. Its files are stored first, so that no row names a missing file."""
+        result = self.folder.bulk.shared.result(result)
         if self.evidence is not None:
             result = self.evidence.add(key, result)
         return Row(

@@ -26,6 +26,8 @@ from msgspec.structs import asdict
 
 from protocols.events import EVENTS
 
+from ..atomic import replacing
+
 STORED = "events.jsonl.gz"
 """In the folder of a run whose nodes emitted anything."""
 BOOTED, CRASHED, STEPPED, ENDED = "booted", "crashed", "stepped", "ended"
@@ -104,12 +106,6 @@ def write_events(rows: Iterable[Emitted], path: str | os.PathLike[str]) -> None:
     Raises:
         OSError: the folder cannot be written.
     """
-    target = Path(path)
-    temporary = target.with_name(f".{target.name}.{os.getpid()}.tmp")
-    try:
-        with gzip.open(temporary, "wb", compresslevel=1) as file:
-            for row in rows:
-                file.write(_encoder.encode(row) + b"\n")
-        os.replace(temporary, target)
-    finally:
-        temporary.unlink(missing_ok=True)
+    with replacing(Path(path)) as file, gzip.GzipFile("", "wb", compresslevel=1, fileobj=file) as packed:
+        for row in rows:
+            packed.write(_encoder.encode(row) + b"\n")

@@ -13,6 +13,7 @@ from typing import Any
 
 import msgspec
 
+from ..atomic import write_file
 from ..errors import UsageError
 from .readers.text import json_text
 
@@ -86,7 +87,7 @@ def write_spans(spans: Iterable[Span], path: Path) -> None:
         }
         for node, listed in sorted(by_node.items())
     ]
-    path.write_bytes(msgspec.json.encode({"resourceSpans": resources}) + b"\n")
+    write_file(path, msgspec.json.encode({"resourceSpans": resources}) + b"\n")
 
 
 def read_spans(path: Path) -> list[Span]:

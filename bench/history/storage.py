@@ -26,6 +26,7 @@ import numpy as np
 import xxhash
 
 from .. import limits
+from ..atomic import replacing
 from ..errors import HarnessError, UsageError
 from .details import ASKED, TOLD, from_texts, texts
 from .history import CLOCK_COLUMNS, COLUMNS, NEVER, Detail, History, HistoryBuilder
@@ -55,12 +56,8 @@ def write_history(history: History, path: str | os.PathLike[str]) -> None:
     """
     target = Path(path)
     target.parent.mkdir(parents=True, exist_ok=True)
-    temporary = _temporary(target)
-    try:
-        _write_parquet(history, temporary)
-        os.replace(temporary, target)
-    finally:
-        temporary.unlink(missing_ok=True)
+    with replacing(target) as file:
+        _write_parquet(history, file)
 
 
 def as_parquet(history: History) -> bytes:
@@ -349,10 +346,6 @@ def _digest(columns: Iterable[Any]) -> bytes:
         text = isinstance(column, np.ndarray) and column.dtype == object
         found.update("\0".join(column).encode() if text else np.ascontiguousarray(column).data)
     return found.hexdigest().encode()
-
-
-def _temporary(target: Path) -> Path:
-    return target.with_name(f".{target.name}.{os.getpid()}.tmp")
 
 
 def _schema(*, clocks: bool = False, details: bool = False) -> pa.Schema:

@@ -20,6 +20,7 @@ from typing import Any
 import click
 import msgspec
 
+from ..atomic import write_file
 from ..bundle.contents import collect
 from ..bundle.families import FILES
 from ..errors import (
@@ -353,7 +354,7 @@ def main(
         shown = {name: value for name, value in report.items() if name != "provenance"}
         click.echo(msgspec.json.format(msgspec.json.encode(shown)).decode())
     if path is not None:
-        Path(path).write_bytes(msgspec.json.format(msgspec.json.encode(report)) + b"\n")
+        write_file(Path(path), msgspec.json.format(msgspec.json.encode(report)) + b"\n")
     raise SystemExit(exit_code(report))
 
 

@@ -10,6 +10,7 @@ import msgspec
 
 from protocols.family import Glance
 
+from ..atomic import write_file
 from ..errors import UsageError
 from ..faults.spec import FaultRecord
 from ..report.render import environment
@@ -52,7 +53,7 @@ def write_page(out: Path, played: Recording, start: int | None = None, until: in
         .render(title=title, verdict=played.verdict, reason=reason, data=_script(data), cut=cut, most=MOST)
     )
     try:
-        out.write_text(html, encoding="utf-8")
+        write_file(out, html)
     except OSError as error:
         raise UsageError(f"the page cannot be written to {out}: {error.strerror}") from None
     span = f"{events[0].at / 1e9:.3f} s to {events[-1].at / 1e9:.3f} s"

@@ -17,6 +17,7 @@ import click
 from protocols.family import Mutant
 from protocols.registry import MODULES
 
+from ..atomic import write_file
 from ..errors import EXIT_USAGE, EXIT_VALID, EXIT_VIOLATION, UsageError
 from ..trial.mutation import load_family
 from .campaign import judge, judge_real
@@ -82,7 +83,7 @@ def _write(protocol: str, name: str, seed: int) -> bool:
     for file in sorted(origin.parent.glob("*.py")) if spec.submodule_search_locations else [origin]:
         source = file.read_text()
         if "Mutant" in source and (changed := noted(source, name, seed)) is not None:
-            file.write_text(changed)
+            write_file(file, changed)
             return True
     return False
 

@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, Any
 
 import msgspec
 
+from ..atomic import write_file
 from ..bundle import families
 from ..errors import UsageError
 from ..faults.notation import format_fault, format_latency
@@ -214,7 +215,7 @@ def _common(trial: Trial, fails: str) -> dict[str, Any]:
 
 def write_script(scenario: Scenario, path: Path, about: str) -> None:
     """Write the script of a scenario; ``about`` is its first line."""
-    path.write_text(script_of(scenario, path.name, about))
+    write_file(path, script_of(scenario, path.name, about))
 
 
 def script_of(scenario: Scenario, name: str, about: str) -> str:

@@ -14,6 +14,7 @@ from typing import Any
 
 import click
 
+from ..atomic import write_file
 from ..errors import UsageError, unknown_name
 from ..literal import from_cell, markdown_row
 
@@ -301,7 +302,7 @@ def refresh(root: Path, *, check: bool) -> int:
             print(f"{page} differs from the results that it includes: run python -m bench.refresh.pages")
             code = max(code, 1)
         elif current != text:
-            page.write_text(current, encoding="utf-8", errors="surrogateescape")
+            write_file(page, current, errors="surrogateescape")
             print(f"refreshed {page}")
     return code
 

@@ -16,6 +16,8 @@ import sys
 import tempfile
 from pathlib import Path
 
+from ..atomic import write_file
+
 LINK = re.compile(r"\]\((?!\w+:|#)([^)#\s]+)")
 """The path of a relative link."""
 RANGE = re.compile(r"\(?-?\d[\d,.]*(?: ?[a-zµ%/]{1,2})?(?:-| to )-?\d[\d,.]*(?: ?(?:[mµun]?s|%|/s)\b)?%?\)?")
@@ -83,7 +85,7 @@ def stage(root: Path, into: Path) -> None:
         listed = path.name == "README.md" and not path.exists()
         text = _folder_page(path.parent) if listed else path.read_text(encoding="utf-8")
         text = with_whole_ranges(text)
-        copy.write_text(LINK.sub(functools.partial(follow, path), text), encoding="utf-8")
+        write_file(copy, LINK.sub(functools.partial(follow, path), text))
     shutil.copytree(root / "docs" / "site", into / "docs" / "site", ignore=shutil.ignore_patterns("*.yml"))
 
 
@@ -94,7 +96,7 @@ def build(root: Path, out: Path) -> int:
         own = {"docs_dir": "pages", "site_dir": str(out.resolve()), "nav": navigation(root)}
         settings = (root / "docs" / "site" / "mkdocs.yml").read_text(encoding="utf-8")
         file = Path(folder, "mkdocs.yml")
-        file.write_text(settings + "".join(f"{name}: {json.dumps(value)}\n" for name, value in own.items()), "utf-8")
+        write_file(file, settings + "".join(f"{name}: {json.dumps(value)}\n" for name, value in own.items()))
         return subprocess.run([sys.executable, "-m", "mkdocs", "build", "--strict", "-f", file], check=False).returncode
 
 

@@ -7,6 +7,7 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
+from ..atomic import write_file
 from ..checkers.harm import Harm
 from ..checkers.judging import Options, as_judged, sessions_of
 from ..checkers.registry import model_named
@@ -52,7 +53,7 @@ def write_page(
     """
     try:
         html = page(recorded, model, verdicts, options, budget_s, harm=harm, harm_reason=harm_reason)
-        out.write_text(html, encoding="utf-8")
+        write_file(out, html)
     except OSError as error:
         raise UsageError(f"the page cannot be written to {out}: {error.strerror}") from None
     return out

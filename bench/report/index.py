@@ -11,6 +11,7 @@ from typing import Any
 import msgspec
 
 from .. import limits
+from ..atomic import write_file
 from ..checkers.harm import Harm, told
 from ..errors import UsageError
 from ..history.parquet import read_table
@@ -322,7 +323,7 @@ def write(root: Path) -> Path:
     ]
     file = root / "index.html"
     try:
-        file.write_text(page(root, listed), encoding="utf-8")
+        write_file(file, page(root, listed))
     except OSError as error:
         raise UsageError(f"the index cannot be written to {file}: {error.strerror}") from None
     return file

@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import NamedTuple
 
+from ..atomic import write_file
 from ..literal import printable
 from ..trial import Trial
 from ..trial.programs import is_program, server_names
@@ -27,7 +28,7 @@ def write_logs(logs: Mapping[str, bytes], folder: Path) -> None:
     """Store each as ``logs/NAME.log``."""
     for name, log in logs.items():
         (folder / LOGS).mkdir(exist_ok=True)
-        (folder / LOGS / f"{name}.log").write_bytes(log)
+        write_file(folder / LOGS / f"{name}.log", log)
 
 
 def shown(folder: Path, trial: Trial) -> list[Shown]:

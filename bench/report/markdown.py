@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import html
 import re
-import shutil
 from collections.abc import Sequence
 from pathlib import Path
 
+from ..atomic import write_file
 from ..errors import UsageError
 from ..explanation.found import Explanation
 from ..results.result import SweepResult
@@ -46,7 +46,7 @@ def write_markdown(
     try:
         figures = _figures(result, kept, out.parent / FOLDER)
         where = "" if explanation is None else _explained(explanation, out.parent / FOLDER)
-        out.write_text(text(result, kept, figures) + where, encoding="utf-8")
+        write_file(out, text(result, kept, figures) + where)
     except OSError as error:
         raise UsageError(f"the report cannot be written to {out}: {error.strerror}") from None
     return out
@@ -182,9 +182,9 @@ def _figures(result: SweepResult, kept: Kept, folder: Path) -> list[tuple[str, s
             if not svg:
                 continue
             target = target.with_suffix(".svg")
-            target.write_text(on_white(svg), encoding="utf-8")
+            write_file(target, on_white(svg))
         elif source.resolve() != target.resolve():
-            shutil.copyfile(source, target)
+            write_file(target, source.read_bytes())
         made.append((title, caption, f"{FOLDER}/{target.name}"))
     drawn = traced(result) + over_time(result) + in_doubt(result) + general_panels(result, curves=not kept.figures)
     for number, panel in enumerate(drawn):

@@ -7,6 +7,7 @@ import shutil
 from collections.abc import Iterable
 from pathlib import Path
 
+from ..atomic import write_file
 from ..errors import UsageError
 from ..literal import to_csv
 from ..results.answer import Comparison
@@ -70,7 +71,7 @@ def write_texts(answer: Iterable[str], table: Comparison | Table | None, details
 
 def _write(file: Path, text: str) -> None:
     if text:
-        file.write_text(text.rstrip() + "\n", encoding="utf-8", errors="backslashreplace")
+        write_file(file, text.rstrip() + "\n", errors="backslashreplace")
 
 
 def write_plots(panels: Iterable[Panel], folder: Path) -> None:

@@ -11,16 +11,18 @@ from typing import Any
 
 import msgspec
 
+from ..atomic import write_file
 from ..errors import UsageError
 from ..explanation.found import Explanation
 from ..history.readers.text import json_text
+from ..limits import LimitExceeded
 from ..results.answer import Comparison
 from ..results.decision import Ruling
-from ..results.files import damage
+from ..results.files import damage, warn_once
 from ..results.grid import listed
 from ..results.hosts import hosts_of
 from ..results.result import Conclusion, Panel, SweepResult
-from ..results.store import TRIALS_OF_PART, Description, Row
+from ..results.store import Description, Row, left_out
 from ..summary import summarize
 from ..trial import Result
 from ..trial.programs import subject
@@ -103,7 +105,7 @@ def write_page(html: str, out: Path) -> Path:
     """
     try:
         out.parent.mkdir(parents=True, exist_ok=True)
-        out.write_text(html, encoding="utf-8")
+        write_file(out, html)
     except OSError as error:
         raise UsageError(f"the report cannot be written to {out}: {error.strerror}") from None
     return out
@@ -178,7 +180,7 @@ def _store_conclusion(result: SweepResult, conclusion: Conclusion) -> Kept:
     figures = tuple((drawn.title, drawn.caption, drawn.svg) for drawn in draw(list(conclusion.panels), "own"))
     kept = Kept(conclusion.answer, tuple(conclusion.details), figures, conclusion.table, conclusion.ruling)
     if result.folder.is_dir() and os.access(result.folder, os.W_OK):
-        (result.folder / "conclusion.json").write_bytes(msgspec.json.encode(kept))
+        write_file(result.folder / "conclusion.json", msgspec.json.encode(kept), follow_links=False)
         for number, panel in enumerate(conclusion.panels):
             file = result.folder / OWN.format(number)
             file.parent.mkdir(exist_ok=True)
@@ -195,23 +197,28 @@ def draw_png(panel: Panel, target: Path) -> bool:
             data = to_png(draw_as_typed(panel.draw))
     except Exception:
         return False  # the HTML report shows the error
-    target.write_bytes(data)
+    write_file(target, data)
     return True
 
 
 def kept_in(folder: Path) -> Kept:
     """Return the conclusion that is stored in the folder, or an empty one if there is none.
 
+    A damaged one counts as missing, with a warning: the trials can be judged without it.
+
     Raises:
-        UsageError: the file exists but is invalid.
+        UsageError: the file is beyond a limit.
     """
     file = folder / "conclusion.json"
     if not file.is_file():
         return Kept("", (), ())
     try:
         return msgspec.json.decode(json_text(file), type=Kept)
-    except msgspec.MsgspecError:
-        raise UsageError(f"{file} is not the conclusion of a sweep") from None
+    except LimitExceeded:
+        raise
+    except (msgspec.MsgspecError, UsageError, OSError):
+        warn_once(f"{damage(file, 'its answer and its plots')} The trials are judged again.", file)
+        return Kept("", (), ())
 
 
 # --- the page -------------------------------------------------------------------------------------------------------
@@ -333,7 +340,7 @@ def _notes(result: SweepResult) -> list[str]:
     if result.other_cells:
         count = plural(len(result.other_cells), "trial")
         notes.append(f"The last command omitted the cells of {count} in this folder. bench.load() returns those too.")
-    notes += [damage(Path(file.parent.name, file.name), TRIALS_OF_PART) for file in result.damaged]
+    notes += [left_out(file, Path(file.parent.name, file.name)) for file in result.damaged]
     if result.interrupted and not notes:
         notes.append("The sweep has not ended yet.")
     if result.sources:

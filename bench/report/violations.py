@@ -10,6 +10,7 @@ from pathlib import Path
 
 import msgspec
 
+from ..atomic import write_file
 from ..checkers.register.linearizability import describe as operation_text
 from ..errors import UsageError
 from ..history.emitted import Events
@@ -22,6 +23,7 @@ from ..results.keys import KEY
 from ..results.result import SweepResult
 from ..results.store import Row
 from ..trial import Result, Trial, messages
+from ..trial.bulk import has_bulk
 from .downloads import Download, trial_json
 from .model import Cell, Column, Table, world
 from .scene import Message, shortened
@@ -180,16 +182,19 @@ def _mistake(trial: Result) -> str:
 
 
 def _replay(row: Row, folder: Path, write: bool) -> str:
-    """The command, with a file that holds the result: of a single run its own, else one written for it."""
+    """The command, with a file that holds the result: of a single run its own, else one written for it.
+
+    A trial with bulk data is named by its key instead, because each such file would hold a copy of that data.
+    """
     if (folder / "result.json").is_file():
         return f"bench replay {shlex.quote(str(folder))}"
-    if mirror.is_mirrored(folder):
+    if mirror.is_mirrored(folder) or (has_bulk(row.result.spec) and (folder / "sweep.json").is_file()):
         return shlex.join(["bench", "replay", mirror.shown(folder), "--trial", row.key])
     file = folder / "violations" / f"{row.key}.json"
     if write and not file.is_file():
         try:
             file.parent.mkdir(parents=True, exist_ok=True)
-            file.write_bytes(msgspec.json.format(msgspec.json.encode(row.result), indent=2))
+            write_file(file, msgspec.json.format(msgspec.json.encode(row.result), indent=2))
         except OSError:
             pass  # somebody else's folder: the page carries the file
     return f"bench replay {shlex.quote(str(file) if file.is_file() else file.name)}"

@@ -14,6 +14,7 @@ from pathlib import Path
 import msgspec
 
 from .. import limits
+from ..atomic import write_file
 from ..errors import UsageError
 from ..history.storage import as_parquet
 from ..stats.bias import doubts
@@ -115,7 +116,7 @@ class EvidenceStore:
         shutil.rmtree(folder, ignore_errors=True)  # of an attempt that was killed before its row was written
         for name, content in result.files.items():
             (folder / name).parent.mkdir(parents=True, exist_ok=True)
-            (folder / name).write_bytes(content)
+            write_file(folder / name, content)
         mirror.push_files([*left_over, *(folder / name for name in result.files)])
         self._used += size
         return msgspec.structs.replace(result, history=f"{EVIDENCE}/{key}/{HISTORY}")

@@ -17,7 +17,7 @@ DESCRIPTIONS = ("sweep.json", "study.json", "answer.json", "trial.json")
 STORED = (
     *DESCRIPTIONS, "result.json", "checks.json", "conclusion.json", "live.json", "trials.jsonl", "*trials/part-*",
     "history.parquet", "history.parquet.unfinished", "events.jsonl.gz", "spans.otlp.json", "messages.tsv",
-    "evidence/*/*", "logs/*.log", "figures/own-*",
+    "evidence/*/*", "logs/*.log", "figures/own-*", "bulk/*.gz", "*/bulk/*.gz",
 )  # fmt: skip
 """Patterns of the files that hold a run. Pages, tables and plots can be written again, so they are not among them."""
 
@@ -44,7 +44,12 @@ def damage(file: Path, content: str) -> str:
 def report_damage(file: Path, content: str) -> None:
     """Name such a file on standard error. A file that does not exist is not damaged: not every run has every file."""
     if os.path.isfile(file):
-        _say_once(one_line(damage(file, content)), file.resolve())
+        warn_once(damage(file, content), file)
+
+
+def warn_once(sentence: str, file: Path) -> None:
+    """Say something about a file on standard error, unless it has been said."""
+    _say_once(one_line(sentence), file.resolve())
 
 
 @functools.cache

@@ -158,11 +158,11 @@ def _read_values(cells: Sequence[_Cell]) -> None:
     parameters = [*dict.fromkeys(name for spec in specs for name in spec.params)]
     parameters = [name for name in parameters if name in axes or len({repr(s.params.get(name)) for s in specs}) > 1]
     for cell in cells:
-        alike: dict[bytes, dict[str, Any]] = {}
+        alike: dict[str, dict[str, Any]] = {}
         for row in cell.rows:
             spec = msgspec.structs.replace(row.result.spec.at_distance(0), seed=0)
-            if spec.protocol and (encoded := msgspec.json.encode(spec)) not in alike:
-                alike[encoded] = variables(spec, parameters)
+            if spec.protocol and (key := spec.key("")) not in alike:
+                alike[key] = variables(spec, parameters)
         cell.values = _agreed(alike.values(), BY_SEED)
     for sweep in {cell.sweep for cell in cells if not cell.rows}:
         common = _agreed([cell.values for cell in cells if cell.sweep == sweep and cell.rows], UNUSED)

@@ -1,23 +1,23 @@
 """Where a sweep or a study keeps its trials: a folder of small Parquet files, one added as trials finish.
 
 Each part is written beside its place and renamed into it, so a reader never sees half of one and a kill at any moment
-loses only what was still running. A row holds the flat figures for people and pandas, and the whole result as JSON.
-If the folder is the local copy of a URI (:mod:`bench.results.mirror`), every change is there before the call that makes
-it returns.
+loses only what was still running. A row holds the flat figures for people and pandas, and the whole result as JSON,
+which refers to its bulk data (:mod:`bench.results.bulk`). If the folder is the local copy of a URI
+(:mod:`bench.results.mirror`), every change is there before the call that makes it returns.
 """
 
 from __future__ import annotations
 
 import functools
-import os
 import secrets
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
 import msgspec
 
 from .. import limits
+from ..atomic import replacing, write_file
 from ..errors import UsageError
 from ..history.parquet import read_table
 from ..history.readers.text import json_text
@@ -32,8 +32,8 @@ from ..stats.knee import Saturation
 from ..stats.looks import Precision
 from ..trial import Detection, Result, Trial
 from ..trial.capacity import CAPACITY, Capacity
-from . import fault_phases, harmed, latencies, mirror
-from .files import report_damage
+from . import bulk, fault_phases, harmed, latencies, mirror
+from .files import damage, report_damage, warn_once
 from .grid import Point, frozen
 from .lock import alone as alone
 
@@ -41,6 +41,8 @@ COMPACT_AT = 256
 """Parts beyond this number are merged into one: thousands of tiny files are slow to read and to copy."""
 TRIALS_OF_PART = "its trials, unless they were run again,"
 """What a damaged part costs. Resuming runs them again, and leaves the part as it is."""
+PART_BYTES = 64 * limits.MIB
+"""The size in memory up to which trials are put into one part: some thousands of them."""
 
 
 class Row(msgspec.Struct, frozen=True, kw_only=True):
@@ -309,17 +311,33 @@ def _schema(columns: tuple[str, ...]) -> Any:
     return pa.schema([(name, kind(name)) for name in columns])
 
 
+def _fits(size: int, rows: int) -> bool:
+    """Whether a part may be so large. Reading counts Parquet's own overhead towards its limit, so half is left free."""
+    return size <= min(PART_BYTES, limits.TABLE_BYTES.most // 2) and rows <= limits.TRIALS.most
+
+
+def left_out(file: Path, name: Path) -> str:
+    """The sentence about a file of :attr:`RunFolder.unreadable`, which is called ``name`` in it."""
+    if file.parent.name != bulk.FOLDER:
+        return damage(name, TRIALS_OF_PART)
+    return (
+        f"{mirror.shown(name)} {bulk.cause(file)}. It holds input of trials, such as a ping log, so those trials are "
+        "left out. Copy it from the original folder, or resume the run with the same input."
+    )
+
+
 class RunFolder:
     """The files of one run of a sweep or a study."""
 
     def __init__(self, path: Path) -> None:
         self.path = path
         self.parts = path / "trials"
+        self.bulk = bulk.BulkFiles(path)
         files = self._files()
         self._next = 1 + max((int(p.stem.split("-")[1]) for p in files), default=0)
         self._unmerged = files
         self.unreadable: set[Path] = set()
-        """The parts that reading has had to leave out so far."""
+        """The parts, and the files of bulk data, that reading has had to leave out so far."""
         # A URI has no lock. A driver that was taken for dead must not overwrite the parts of its successor.
         self._writer = f"-{secrets.token_hex(4)}" if mirror.is_mirrored(path) else ""
 
@@ -339,7 +357,7 @@ class RunFolder:
             self.parts.mkdir(parents=True, exist_ok=True)
         except OSError as error:
             raise UsageError(f"the folder {self.path} cannot be written to: {error.strerror}") from None
-        for left_over in self.parts.glob("*.tmp"):
+        for left_over in (*self.parts.glob("*.tmp"), *self.bulk.folder.glob("*.tmp")):
             left_over.unlink()
 
     # --- description -------------------------------------------------------------------------------------------------
@@ -375,15 +393,13 @@ class RunFolder:
         """Write a file of the folder, at once or not at all."""
         file = self.path / name
         file.parent.mkdir(exist_ok=True)
-        beside = file.with_suffix(file.suffix + ".tmp")
-        beside.write_bytes(content)
-        os.replace(beside, file)
+        write_file(file, content, follow_links=False)
         mirror.push_files([file])
 
     # --- trials ------------------------------------------------------------------------------------------------------
 
     def append(self, rows: Sequence[Row]) -> None:
-        """Add finished trials as one part."""
+        """Add finished trials as one part, unless they are too much for one."""
         if not rows:
             return
         import pyarrow as pa
@@ -397,48 +413,72 @@ class RunFolder:
                 "sitting": row.sitting,
                 "finished": row.finished,
                 **flat(row.result),
-                "result": msgspec.json.encode(row.result),
+                "result": self.bulk.encode(row.result),
                 **({"derived": msgspec.json.encode(row.derived).decode()} if derived else {}),
                 **({"attempt": row.attempt} if repeats else {}),
             }
             for row in rows
         ]
         schema = _schema(tuple(listed[0]))
-        self._unmerged.append(self._write(pa.Table.from_pylist(listed, schema=schema), small=True))
+        self._unmerged += self._write(pa.Table.from_pylist(listed, schema=schema), small=True)
         if len(self._unmerged) >= COMPACT_AT:  # only these: rewriting all would take ever longer as the sweep goes on
             self._compact(self._unmerged)
 
-    def _write(self, table: Any, *, small: bool = False) -> Path:
-        """Write a new part. A small one, written between two trials, omits what makes large files fast to search."""
+    def _write(self, table: Any, *, small: bool = False) -> list[Path]:
+        """Write new parts. A small one, written between two trials, omits what makes large files fast to search."""
         import pyarrow.parquet as pq
 
+        if (half := len(table) // 2) and not _fits(table.nbytes, len(table)):
+            return self._write(table.slice(0, half), small=small) + self._write(table.slice(half), small=small)
         file = self.parts / f"part-{self._next:06d}{self._writer}.parquet"
         self._next += 1
-        beside = file.with_suffix(".tmp")
         kind = {"use_dictionary": False, "write_statistics": False} if small else {"compression": "zstd"}
-        pq.write_table(table, beside, **kind)
-        os.replace(beside, file)
+        with replacing(file, follow_links=False) as sink:
+            pq.write_table(table, sink, **kind)
         mirror.push_files([file])
-        return file
+        return [file]
 
     def _compact(self, files: Sequence[Path]) -> None:
-        """Merge files into one. A kill in between leaves trials twice on disk, and :meth:`rows` reads each key once."""
+        """Merge files into few. A kill in between leaves trials twice on disk, and :meth:`rows` reads each key once."""
+        # A failed trial may have run again. Its earlier row must not move to a part that comes after the later one.
+        latest = {
+            key: (file, at)
+            for file, table in self._tables(["key"], files)
+            for at, key in enumerate(table.column("key").to_pylist())
+        }
+        self._unmerged = []
+        group: dict[Path, Any] = {}
+        size = count = 0
+        for file, table in self._tables(files=files):
+            if group and not _fits(size + table.nbytes, count + len(table)):
+                self._merge(group, latest)
+                group, size, count = {}, 0, 0
+            group[file] = table
+            size, count = size + table.nbytes, count + len(table)
+        if group:
+            self._merge(group, latest)
+
+    def _merge(self, tables: Mapping[Path, Any], latest: Mapping[str, tuple[Path, int]]) -> None:
+        """Replace parts by one with their ``latest`` rows, which are given as a file and a position for each key."""
         import pyarrow as pa
 
-        whole = dict(self._tables(files=files))
-        self._unmerged = []
-        if not whole:
+        current = [
+            latest.get(key, (file, at)) == (file, at)
+            for file, table in tables.items()
+            for at, key in enumerate(table.column("key").to_pylist())
+        ]
+        if len(tables) == 1 and all(current):
             return
         # parts of an earlier version may lack columns
-        merged = pa.concat_tables(whole.values(), promote_options="default")
-        latest = {key: index for index, key in enumerate(merged.column("key").to_pylist())}  # a failed trial ran again
-        self._write(merged if len(latest) == len(merged) else merged.take(sorted(latest.values())))
-        for file in whole:
+        merged = pa.concat_tables(tables.values(), promote_options="default")
+        if any(current):
+            self._write(merged if all(current) else merged.filter(pa.array(current)))
+        for file in tables:
             file.unlink()
-        mirror.push_files(list(whole))
+        mirror.push_files(list(tables))
 
     def compact(self) -> None:
-        """Merge all parts into one."""
+        """Merge all parts into one, or into as few as :data:`PART_BYTES` allows."""
         files = self._files()
         if len(files) > 1:
             self._compact(files)
@@ -478,15 +518,20 @@ class RunFolder:
         found: dict[str, Row] = {}
         columns = ["key", "point", "code_version", "sitting", "finished", "result"]
         for file, table in self._tables(columns, optional=["derived", "attempt"]):
-            for raw in table.to_pylist():
+            # Not all at once: up to release 0.5.0, each row held its own bulk data.
+            for raw in (each for batch in table.to_batches(max_chunksize=16) for each in batch.to_pylist()):
                 derived = raw.get("derived") or "{}"
                 limits.check_nesting(derived, file)
                 limits.check_nesting(raw["point"], file)
-                limits.check_nesting(raw["result"], file)
                 try:
                     point = msgspec.json.decode(raw["point"], type=dict[str, Any])
-                    result = msgspec.json.decode(raw["result"], type=Result)
+                    result = self.bulk.decode(raw["result"], file)
                     computed = msgspec.json.decode(derived, type=dict[str, Any])
+                except bulk.Lost as lost:
+                    found.pop(raw["key"], None)
+                    self.unreadable.add(lost.file)
+                    warn_once(left_out(lost.file, lost.file), lost.file)
+                    continue
                 except msgspec.MsgspecError as error:
                     raise UsageError(
                         f"{mirror.shown(file)} is damaged, or holds results of another version of quorumbench: {error}"

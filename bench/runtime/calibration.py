@@ -10,13 +10,13 @@ The last floor of each machine is kept in ``results/local/floor.json``, so that 
 
 from __future__ import annotations
 
-import os
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Literal, get_args
 
 import msgspec
 
+from ..atomic import write_file
 from ..errors import UsageError, unknown_name
 from ..history.readers.text import json_text
 from ..provenance import machine
@@ -82,11 +82,9 @@ def keep(floor: Floor, place: Path = PLACE) -> None:
     if floor.disturbed:
         return
     floors = {**_floors(place), machine()["id"]: Kept(measured=_now(), floor=floor)}
-    beside = place.with_suffix(f".{os.getpid()}.tmp")
     try:
         place.parent.mkdir(parents=True, exist_ok=True)
-        beside.write_bytes(msgspec.json.format(msgspec.json.encode(floors), indent=2) + b"\n")
-        os.replace(beside, place)
+        write_file(place, msgspec.json.format(msgspec.json.encode(floors), indent=2) + b"\n")
     except OSError as error:
         raise UsageError(f"the floor cannot be written to {place}: {error.strerror}") from None
 

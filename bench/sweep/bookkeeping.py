@@ -115,6 +115,9 @@ class Bookkeeping:
 
         A trial that failed, or that is void because the machine disturbed it, runs again and its row is replaced.
         """
+        if self.folder.keys():
+            for cell in self.cells:  # a file of bulk data that was lost is written again, and costs no trial
+                self.folder.bulk.store(cell.template)
         rows = self.folder.rows()
         if not rows:
             return

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import csv
 import gzip
+import io
 import re
 import shlex
 import zlib
@@ -13,9 +14,11 @@ from typing import Any
 
 import msgspec
 
+from ..atomic import write_file
 from ..errors import UsageError
 from ..history.readers.text import json_text
 from ..report.basis import basis
+from ..results.bulk import BulkFiles, Lost
 from ..results.grid import Cell, axis_title, frozen
 from ..results.store import Row, all_columns
 from ..stats.significance import FEWEST
@@ -95,7 +98,14 @@ class Published(msgspec.Struct, frozen=True, kw_only=True):
         fields = msgspec.structs.asdict(self)
         cells = ",\n".join(f"    {_json(cell)}" for cell in fields.pop("cells"))
         lines = "".join(f'  "{name}": {_json(value)},\n' for name, value in fields.items())
-        (folder / PROVENANCE).write_text(f'{{\n{lines}  "cells": [\n{cells}\n  ]\n}}\n', encoding="utf-8")
+        write_file(folder / PROVENANCE, f'{{\n{lines}  "cells": [\n{cells}\n  ]\n}}\n')
+
+
+class _StoredTrials(msgspec.Struct, frozen=True):
+    """:class:`LiveTrials` in their file, where results refer to their bulk data."""
+
+    measure_digest: str
+    rows: list[dict[str, msgspec.Raw]]
 
 
 class LiveTrials(msgspec.Struct, frozen=True):
@@ -115,20 +125,32 @@ class LiveTrials(msgspec.Struct, frozen=True):
         Raises:
             UsageError: they cannot be read.
         """
+        files = BulkFiles(folder)
+
+        def decoded(fields: dict[str, msgspec.Raw]) -> Row:
+            plain = {
+                name: files.decode(bytes(raw), LIVE) if name == "result" else msgspec.json.decode(raw)
+                for name, raw in fields.items()
+            }
+            row = msgspec.convert(plain, Row)
+            return msgspec.structs.replace(row, point={name: frozen(value) for name, value in row.point.items()})
+
         try:
-            found = msgspec.json.decode(gzip.decompress((folder / LIVE).read_bytes()), type=cls)
-        except (msgspec.MsgspecError, OSError, EOFError, zlib.error) as error:
+            found = msgspec.json.decode(gzip.decompress((folder / LIVE).read_bytes()), type=_StoredTrials)
+            return cls(found.measure_digest, tuple(map(decoded, found.rows)))
+        except (msgspec.MsgspecError, OSError, EOFError, zlib.error, Lost) as error:
             raise UsageError(f"{LIVE} cannot be read: {error}") from None
-        points = ({name: frozen(value) for name, value in row.point.items()} for row in found.rows)
-        rows = (msgspec.structs.replace(row, point=point) for row, point in zip(found.rows, points, strict=True))
-        return cls(found.measure_digest, tuple(rows))
 
     def write(self, folder: Path) -> None:
         """Write them without the paths of the machine that ran them."""
-        results = (msgspec.structs.replace(row.result, history="", provenance={}) for row in self.rows)
-        rows = (msgspec.structs.replace(row, result=result) for row, result in zip(self.rows, results, strict=True))
-        content = msgspec.json.encode(LiveTrials(self.measure_digest, tuple(rows)))
-        (folder / LIVE).write_bytes(gzip.compress(content, mtime=0))
+        files = BulkFiles(folder)
+        results = (files.encode(msgspec.structs.replace(row.result, history="", provenance={})) for row in self.rows)
+        rows = [
+            msgspec.structs.asdict(row) | {"result": msgspec.Raw(result)}
+            for row, result in zip(self.rows, results, strict=True)
+        ]
+        content = msgspec.json.encode(_StoredTrials(self.measure_digest, rows))
+        write_file(folder / LIVE, gzip.compress(content, mtime=0))
 
 
 def _json(value: Any) -> str:
@@ -188,7 +210,7 @@ def write_basis(folder: Path) -> None:
     """Put those sentences below the result's own table, once its other files are written."""
     if (table := folder / "table.md").is_file():
         rows = table.read_text(encoding="utf-8").partition("\n\n")[0].rstrip()
-        table.write_text(f"{rows}\n\n{basis_of(folder)}\n", encoding="utf-8")
+        write_file(table, f"{rows}\n\n{basis_of(folder)}\n")
 
 
 def row_of(result: Result) -> dict[str, str]:
@@ -225,10 +247,11 @@ def sample(cells: Sequence[Cell]) -> list[Cell]:
 def write_reference(folder: Path, rows: Sequence[tuple[int, Result]]) -> None:
     """Store the trials that are run again to check the result, each with the index of its cell."""
     listed = [{"#cell": str(cell), **row_of(result)} for cell, result in rows]
-    with (folder / REFERENCE).open("w", newline="", encoding="utf-8") as file:
-        writer = csv.DictWriter(file, list(dict.fromkeys(name for row in listed for name in row)), lineterminator="\n")
-        writer.writeheader()
-        writer.writerows(listed)
+    text = io.StringIO()
+    writer = csv.DictWriter(text, list(dict.fromkeys(name for row in listed for name in row)), lineterminator="\n")
+    writer.writeheader()
+    writer.writerows(listed)
+    write_file(folder / REFERENCE, text.getvalue())
 
 
 def read_reference(folder: Path) -> list[tuple[int, int, dict[str, str]]]:

@@ -329,13 +329,20 @@ def replacing(folder: Path) -> Iterator[Path]:
     Raises:
         UsageError: it cannot be written to.
     """
+    folder = Path(os.path.realpath(folder)) if folder.is_symlink() else folder
     beside = folder.with_name(f".{folder.name}.{os.getpid()}")
+    old = beside.with_name(f"{beside.name}.old")
     try:
         beside.mkdir(parents=True)
         yield beside
-        if folder.exists():
-            shutil.rmtree(folder)
-        beside.rename(folder)
+        try:
+            if folder.exists():  # deleted only once the new one is in place, so that neither is ever there in part
+                folder.rename(old)
+            beside.rename(folder)
+        finally:
+            if old.exists() and not folder.exists():
+                old.rename(folder)
+        shutil.rmtree(old, ignore_errors=True)
     except OSError as error:
         raise UsageError(f"the result cannot be written to {folder}: {error.strerror}") from None
     finally:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
+from ..atomic import write_file
 from ..errors import UsageError
 from ..report import markdown
 from ..report.downloads import frame_csv
@@ -31,10 +32,10 @@ def write_report(
     written = [render(result, folder, out)]
     try:
         if out.parent == folder:  # a report that goes elsewhere leaves the folder as it is
-            (folder / CSV).write_bytes(frame_csv(StudyRun(result, folder).frame()))
+            write_file(folder / CSV, frame_csv(StudyRun(result, folder).frame()))
         if as_markdown:
             written.append(out.with_suffix(".md"))
-            written[-1].write_text(_markdown(result, folder, out.parent / markdown.FOLDER), encoding="utf-8")
+            write_file(written[-1], _markdown(result, folder, out.parent / markdown.FOLDER))
     except OSError as error:
         raise UsageError(f"the report cannot be written to {out.parent}: {error.strerror}") from None
     mirror.push(out)

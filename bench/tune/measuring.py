@@ -26,11 +26,15 @@ from ..results.figure import figure_of
 from ..results.repeats import MOST_REPEATS, key_of
 from ..results.store import Row, RunFolder
 from ..trial import Result, Trial
+from ..trial.bulk import has_bulk
 from .log import Log, Measurement, Number, written
 from .study import Point, Study
 from .versions import bundle_for, samples, script_hash
 from .width import Room, seeds_at_once
 from .worker import call_encoded, call_of, returned
+
+MOST_WITH_BULK = 10
+"""Files in ``violations/`` from which a trial with bulk data gets none, as each holds a copy. All keep their rows."""
 
 Wanted = tuple[Point, int]
 """(candidate, seed)."""
@@ -248,6 +252,8 @@ class Measuring:
         """Write its result as a file of its own, which ``bench replay`` takes."""
         result = row.result
         folder = RunFolder(self.log.folder.path.parent) if self._repeats_live else self.log.folder
+        if has_bulk(result.spec) and len(list(folder.path.glob("violations/*.json"))) >= MOST_WITH_BULK:
+            return
         name = f"violations/{'live-' * self._repeats_live}{result.spec.key('')[:8]}-seed-{result.seed}.json"
         origin = {"code_version": row.code_version, **result.provenance}
         folder.write_json(name, msgspec.structs.replace(result, provenance=origin))

@@ -11,6 +11,7 @@ from typing import Any
 
 import msgspec
 
+from ..atomic import write_file
 from ..errors import UsageError
 from ..report.publication import write_benchmark, write_plots, write_texts
 from ..results.result import Options
@@ -112,7 +113,7 @@ def publish(study: Study, options: TuneOptions, result: StudyResult, folder: Pat
         write_benchmark(top, new)
         write_plots([*panels(result), *benchmark.panels(result, folder)], new)
         if reference:
-            (new / REFERENCE).write_bytes(msgspec.json.encode(reference) + b"\n")
+            write_file(new / REFERENCE, msgspec.json.encode(reference) + b"\n")
         record.write(new)
         write_basis(new)
 

@@ -13,6 +13,7 @@ import msgspec
 import xxhash
 
 from ... import limits
+from ...atomic import write_file
 from ...errors import UsageError
 from ...platforms import require_linux
 from ...provenance import provenance
@@ -98,7 +99,7 @@ def answer(
             folder.rmdir()
         raise
     (drawn,) = draw([decision.plot], "plot")
-    (folder / PLOT).write_text(drawn.svg, encoding="utf-8")
+    write_file(folder / PLOT, drawn.svg)
     draw_png(decision.plot, folder / "plot.png")
     judged = question.assess(situation, given, decision.judgement) if decision.judgement else None
     defaults = {each.name for each in given if each.default}
@@ -127,8 +128,8 @@ def answer(
     if stand_in:  # the verdict on the other value would be mistaken for that on the user's
         safety = "unsafe" if stand_in.wrong else None
         found = msgspec.structs.replace(found, recommendation=stand_in.text, safety=safety, depends_on=(), advised=None)
-    (folder / ANSWER).write_bytes(as_json(found))
-    (folder / "report.html").write_text(page(found, folder), encoding="utf-8")
+    write_file(folder / ANSWER, as_json(found))
+    write_file(folder / "report.html", page(found, folder))
     return found
 
 

@@ -7,6 +7,7 @@ from pathlib import Path
 
 import msgspec
 
+from ...atomic import write_file
 from ...errors import UsageError
 from ...history.readers.text import json_text
 from ...literal import markdown_row
@@ -49,7 +50,7 @@ def publish(results: Sequence[Measured], settings: Settings, file: Path = FILE) 
     text = msgspec.json.format(msgspec.json.encode([entries[name] for name in sorted(entries)]), indent=1)
     try:
         file.parent.mkdir(parents=True, exist_ok=True)
-        file.write_bytes(text + b"\n")
+        write_file(file, text + b"\n")
     except OSError as error:
         raise UsageError(f"the result cannot be written to {file}: {error.strerror}") from None
 

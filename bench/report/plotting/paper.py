@@ -6,6 +6,7 @@ import warnings
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from ...atomic import replacing
 from ...errors import UsageError
 from ...results.files import check_not_stored
 from ..plots import SETTINGS, quiet_seaborn
@@ -78,6 +79,7 @@ def save(figure: Figure, out: Path, dpi: int = DPI) -> None:
         warnings.filterwarnings("once", "Glyph .* missing")
         try:
             out.parent.mkdir(parents=True, exist_ok=True)
-            figure.savefig(out, format=out.suffix[1:].lower(), dpi=dpi, metadata=METADATA[out.suffix.lower()])
+            with replacing(out) as file:
+                figure.savefig(file, format=out.suffix[1:].lower(), dpi=dpi, metadata=METADATA[out.suffix.lower()])
         except OSError as error:
             raise UsageError(f"the plot cannot be written to {out}: {error.strerror}") from None

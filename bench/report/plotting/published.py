@@ -7,6 +7,7 @@ from pathlib import Path
 
 import msgspec
 
+from ...atomic import write_file
 from ...errors import UsageError
 from ...literal import markdown_row
 from ...results.grid import UNUSED
@@ -63,8 +64,8 @@ class PublishedPlot(msgspec.Struct, frozen=True):
         plot = requested(result, self.request)
         paper.save(paper.paper_figure(plot, paper.inches(self.width)), folder / PICTURE, DPI)
         text = f"{title_of(plot)}. {caption_of(plot)}\n\n{numbers(plot)}"
-        (folder / NUMBERS).write_text(text.rstrip() + "\n", encoding="utf-8")
-        (folder / RECORD).write_bytes(msgspec.json.encode(self) + b"\n")
+        write_file(folder / NUMBERS, text.rstrip() + "\n")
+        write_file(folder / RECORD, msgspec.json.encode(self) + b"\n")
         return plot
 
 

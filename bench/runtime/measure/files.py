@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import csv
+import io
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 from statistics import median
 from typing import Any
 
+from ...atomic import write_file
 from ...durations import read_durations
 from ...errors import UsageError
 from ...literal import to_cell
@@ -53,8 +55,9 @@ def write(
 
 
 def _write(path: Path, header: Sequence[str], rows: Iterable[Sequence[Any]]) -> None:
-    with path.open("w", newline="", encoding="utf-8") as file:
-        csv.writer(file, lineterminator="\n").writerows(map(to_cell, row) for row in [header, *rows])
+    text = io.StringIO()
+    csv.writer(text, lineterminator="\n").writerows(map(to_cell, row) for row in [header, *rows])
+    write_file(path, text.getvalue())
 
 
 def _ms(seconds: float | None) -> str:

@@ -8,6 +8,7 @@ from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from pathlib import Path
 
+from ...atomic import write_file
 from ...bundle import systems
 from ...errors import HarnessError, ProgramError, UsageError
 
@@ -39,7 +40,7 @@ def _store(name: str, logs: Mapping[str, bytes]) -> str:
         prefix = f"{time.strftime('%Y%m%dT%H%M%S', time.gmtime())}-{name}-"
         folder = parent / Path(tempfile.mkdtemp(prefix=prefix, dir=parent)).name
         for member, log in logs.items():
-            (folder / f"{member}.log").write_bytes(log)
+            write_file(folder / f"{member}.log", log)
     except OSError as error:
         return f"The logs could not be stored: {error.strerror}"
     return f"All logs are in {folder}"

@@ -128,3 +128,14 @@ def test_what_can_be_written_again_is_not_protected() -> None:
         Path(name).parent.mkdir(exist_ok=True)
         Path(name).touch()
         check_not_stored(Path(name))
+
+
+@pytest.mark.parametrize("content", [b"", b'{"answer":"Choose', b'{"answer":"\xe2\x9c', b"\0" * 8, b"[]"])
+def test_a_damaged_conclusion_counts_as_missing(content: bytes) -> None:
+    file = copy(SWEEP) / "conclusion.json"
+    file.unlink(missing_ok=True)
+    assert CliRunner().invoke(main, ["report", "run", "--out", "missing.csv"]).exit_code == 0
+    file.write_bytes(content)
+    said = CliRunner().invoke(main, ["report", "run", "--out", "damaged.csv"]).stderr
+    assert said.count("run/conclusion.json is damaged") == 1
+    assert Path("damaged.csv").read_text() == Path("missing.csv").read_text()

@@ -1,0 +1,109 @@
+"""Writes a file whole or not at all: a reader, a kill or a full disk never meets half of it."""
+
+from __future__ import annotations
+
+import errno
+import os
+import secrets
+import shutil
+import stat
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+from pathlib import Path
+from typing import BinaryIO
+
+MOST_LINKS = 40
+"""Symbolic links in a row that Linux follows."""
+
+
+def write_file(path: Path, content: bytes | str, *, errors: str = "strict", follow_links: bool = True) -> None:
+    """Write bytes, or a text as UTF-8, by :func:`replacing`. ``errors`` is that of :meth:`str.encode`."""
+    data = content.encode(errors=errors) if isinstance(content, str) else content
+    with replacing(path, follow_links=follow_links) as file:
+        file.write(data)
+
+
+@contextmanager
+def replacing(path: Path, *, follow_links: bool = True) -> Iterator[BinaryIO]:
+    """A new file that takes the place of ``path`` if the block ends without an exception, and is removed otherwise.
+
+    It gets the permissions of the old file, and its owner where that is allowed. What cannot be replaced is written in
+    place: a device, a pipe, ``/dev/stdout``, a file that is a mount point, and a file in a folder that is read-only.
+
+    Args:
+        path: of the file.
+        follow_links: write where a symbolic link leads, as a user who names it expects. False replaces the link
+            itself, so that a run folder from elsewhere cannot direct a write out of it.
+
+    Raises:
+        OSError: it cannot be written. The error names ``path``.
+    """
+    try:
+        target = _regular_file(path) if follow_links else path
+        beside = None if target is None else _created_beside(target)
+        if target is None or beside is None:
+            with path.open("wb") as file:
+                yield file
+            return
+        try:
+            with beside.open("wb") as file:
+                _inherit(target, file)
+                yield file
+            _move(beside, target)
+        finally:
+            beside.unlink(missing_ok=True)
+    except OSError as error:
+        if error.errno is None:
+            raise
+        raise OSError(error.errno, error.strerror, str(path)) from None
+
+
+def _regular_file(path: Path) -> Path | None:
+    """Where a path leads; None unless that is a free name, or a regular file that may be written."""
+    for _ in range(MOST_LINKS):
+        folder = Path(os.path.realpath(path.parent))
+        # /dev/stdout stands for an open file. If that were replaced, the shell would keep writing to the old one.
+        if folder.is_relative_to("/proc") or folder == Path("/dev/fd"):
+            return None
+        if not path.is_symlink():
+            return path if not path.exists() or (path.is_file() and os.access(path, os.W_OK)) else None
+        path = folder / path.readlink()
+    return None
+
+
+def _created_beside(target: Path) -> Path | None:
+    """A new, empty file in the same folder; None if the folder allows none, although the target is a file in it."""
+    beside = target.with_name(f".{secrets.token_hex(8)}.tmp")  # the target's own name may be as long as a name can be
+    try:
+        beside.touch(exist_ok=False)
+    except OSError as error:
+        if error.errno in (errno.EACCES, errno.EPERM, errno.EROFS) and _is_plain(target):
+            return None
+        raise
+    return beside
+
+
+def _is_plain(path: Path) -> bool:
+    return path.is_file() and not path.is_symlink()
+
+
+def _inherit(target: Path, file: BinaryIO) -> None:
+    if not _is_plain(target):
+        return
+    old = target.stat()
+    # Only root may give a file away, and some file systems have neither owners nor permissions.
+    for owner, group in ((-1, old.st_gid), (old.st_uid, -1)):
+        with suppress(OSError):
+            os.fchown(file.fileno(), owner, group)
+    with suppress(OSError):
+        os.fchmod(file.fileno(), stat.S_IMODE(old.st_mode))
+
+
+def _move(beside: Path, target: Path) -> None:
+    try:
+        os.replace(beside, target)
+    except OSError as error:
+        # A file that is mounted into a container, or somebody else's in a folder such as /tmp.
+        if error.errno not in (errno.EBUSY, errno.EPERM) or not _is_plain(target):
+            raise
+        shutil.copyfile(beside, target)
