@@ -129,7 +129,8 @@ def _search(options: RunOptions, say: Callable[[str], None], executor: Executor,
             yield msgspec.json.encode(build_trial(replace(options, seed=seed)))
             seed += 1
 
-    results, shared = [], Shared()
+    results = []
+    shared = Shared()
     for seed, answer in enumerate(in_order(trials(), executor), 1):
         if isinstance(answer, str):
             raise HarnessError(f"seed {seed}: {answer}")

@@ -7,7 +7,7 @@ import os
 import sys
 from collections.abc import Callable, Hashable
 from pathlib import Path
-from typing import Any, Concatenate, ParamSpec, TypeVar
+from typing import Any, Concatenate, ParamSpec, TypeVar, cast
 
 import xxhash
 
@@ -24,21 +24,20 @@ LONG_BYTES = 1_000_000
 
 def once_per_file(read: Callable[Concatenate[Path, P], T]) -> Callable[Concatenate[Path, P], T]:
     """Remember what a function makes of a file until that changes. Callers must not modify the result."""
+    parse: Callable[..., T] = read
 
     @functools.lru_cache(maxsize=REMEMBERED)
     def remembered(path: Path, version: tuple[int, ...], /, *args: Any, **kwargs: Any) -> T:
         if version[0] >= LONG_BYTES:
             _announce(path, version)
-        return read(path, *args, **kwargs)
+        return parse(path, *args, **kwargs)
 
     @functools.wraps(read)
     def reading(path: Path, *args: Hashable, **kwargs: Hashable) -> T:
-        function: Callable[..., T] = read
         version = _version(path)
-        return function(path, *args, **kwargs) if version is None else remembered(path, version, *args, **kwargs)
+        return parse(path, *args, **kwargs) if version is None else remembered(path, version, *args, **kwargs)
 
-    wrapper: Any = reading
-    return wrapper  # type: ignore[no-any-return]
+    return cast("Callable[Concatenate[Path, P], T]", reading)
 
 
 def _version(path: Path) -> tuple[int, ...] | None:

@@ -97,7 +97,7 @@ class BulkFiles:
         spec = _FIELDS.decode(fields.get("spec", b"{}"))
         referring = {name: self._field(name, raw, where) for name, raw in spec.items() if _REFERENCE.search(raw)}
         fields["spec"] = {name: raw for name, raw in spec.items() if name not in referring}
-        own = {}
+        own: dict[str, Any] = {}
         if _REFERENCE.search(fields.get("params", b"")):
             own["params"], fields["params"] = self._field("params", fields["params"], where), {}
         result = msgspec.json.decode(msgspec.json.encode(fields), type=Result)

@@ -70,7 +70,7 @@ class Call(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True
 class Implied(StrEnum):
     """A ``key_draw`` that comes from a file, not from the user. It equals the plain string, and is stored as that."""
 
-    YCSB = YCSB
+    YCSB = "ycsb"
 
     def __repr__(self) -> str:
         return repr(self.value)
