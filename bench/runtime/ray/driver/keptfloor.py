@@ -19,6 +19,7 @@ from typing import TYPE_CHECKING
 import msgspec
 import xxhash
 
+from ....atomic import write_file
 from ....provenance import code_version, machine, versions
 from ....trial import Floor
 
@@ -61,14 +62,12 @@ def remember(place: str, floor: Floor) -> None:
     If it cannot be written, each run measures its own.
     """
     file = _file(place, floor.clients, floor.disturbed)
-    beside = file.with_suffix(f".{os.getpid()}.tmp")
     try:
         file.parent.mkdir(parents=True, exist_ok=True)
         for old in file.parent.iterdir():
             if time.time() - old.stat().st_mtime > KEPT_S:
                 old.unlink(missing_ok=True)
-        beside.write_bytes(msgspec.json.encode(floor))
-        os.replace(beside, file)
+        write_file(file, msgspec.json.encode(floor))
     except OSError:
         return
 
