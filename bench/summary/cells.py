@@ -51,7 +51,8 @@ class Group:
     @property
     def fault_axes(self) -> tuple[str, ...]:
         """The ``conditions`` that its trials can spell out as faults. A computed cell has no faults to show."""
-        return self.conditions if self.trials[0].protocol else ()
+        axes = self.conditions if self.trials[0].protocol else ()
+        return tuple(axis for axis in axes if axis != "protocol")  # variants that differ in their load or network
 
     @property
     def protocol(self) -> str:

@@ -54,7 +54,7 @@ class Published(msgspec.Struct, frozen=True, kw_only=True):
         live_origin: the :data:`ORIGIN` of the live trials, if they were kept from an earlier run.
         alike_by: the title of the metric in which the trials show no difference between any cells; else empty.
         ruling: the decisions of a sweep; None if its answer is a script's own.
-        recommended: the settings that the result recommends. None for a study, and for releases up to 0.4.0.
+        recommended: the settings that the result recommends. None for a study, and for releases up to 0.5.0.
     """
 
     command: str
