@@ -99,6 +99,6 @@ def failures_text(parts: Sequence[Sequence[Group]], conditions: Sequence[str]) -
     for part in parts:
         faults = {fault_of(group) for group in part}
         fault = f"with {faults.pop()}" if len(faults) == 1 else "under the faults"
-        others = at_point(part[0], [axis for axis in conditions if axis not in part[0].conditions])
+        others = at_point(part[0], [axis for axis in conditions if axis not in part[0].fault_axes])
         texts.append(f"{fault} {others}".strip())
     return texts

@@ -226,7 +226,7 @@ def _changes(trend: Trend, changes: Sequence[Change], stated: Stated) -> str:
 
 def _span(trend: Trend, before: Group, after: Group) -> str:
     axis, fixed = trend.axis, f" {_fixed(trend)}".rstrip()
-    if axis in before.conditions:
+    if axis in before.fault_axes:
         return f"from {fault_of(before)} to {fault_of(after)}{fixed}"
     if axis in COUNTED:
         return f"from {show(axis, before.point[axis])} to {show(axis, after.point[axis])} {axis}{fixed}"
@@ -236,7 +236,7 @@ def _span(trend: Trend, before: Group, after: Group) -> str:
 def _fixed(trend: Trend) -> str:
     """The values of the other axes."""
     start = trend.line[0]
-    spelt = start.conditions if trend.axis in start.conditions else ()
+    spelt = start.fault_axes if trend.axis in start.fault_axes else ()
     others = [name for name in start.point if name != trend.axis and name not in spelt]
     if any(name in (*CONDITIONS, *start.conditions) or name.removesuffix("_s") in CONDITIONS for name in others):
         return at_point(start, others)

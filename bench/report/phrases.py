@@ -165,7 +165,9 @@ def at_point(group: Group, axes: Iterable[str]) -> str:
     """``at rate 100``. The axes that vary the faults mean little by themselves, so the faults are spelt out."""
     names = list(axes)
     others = point_text({name: group.point[name] for name in names if name not in group.fault_axes})
-    parts = [f"at {others}"] * bool(others) + [f"with {fault_of(group)}"] * bool({*names} & {*group.fault_axes})
+    before_others = "for" if names[:1] == ["protocol"] else "at"
+    parts = [f"{before_others} {others}"] * bool(others)
+    parts += [f"with {fault_of(group)}"] * bool({*names} & {*group.fault_axes})
     return " ".join(parts)
 
 

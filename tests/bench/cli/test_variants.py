@@ -13,6 +13,7 @@ from bench.cli.sweep_from_arguments import protocol_sweep
 from bench.errors import UsageError
 from bench.report import table_files
 from bench.report.first_screen import opening
+from bench.report.phrases import at_point
 from bench.report.plotting.request import Request, requested
 from bench.results.joined import join
 from bench.results.result import SweepResult
@@ -59,6 +60,7 @@ def test_variants_are_ranked_only_under_equal_conditions(tmp_path):
 
     paired = summary("paired", "near: raft latency=1ms heartbeat_s=20ms", "far: raft latency=10ms heartbeat_s=40ms")
     assert paired.decisions == ()
+    assert at_point(paired.groups[1], ["protocol"]) == "for far"
     near, far = (group.trials[0].latency_s.p50 for group in paired.groups)
     assert far - near == pytest.approx(4 * 0.009, rel=0.1)  # two round trips
     assert len(summary("equal", "a: raft latency=1ms", "b: vr latency=1ms").decisions) == 1
