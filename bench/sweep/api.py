@@ -229,7 +229,7 @@ class Sweep:
             raise UsageError("a sweep has a trial, or compute: one of them, and not both")
         if self.faults and self.compute is not None:
             raise self._error_for_compute("--fault does not apply to this sweep")
-        for name in (*self.named, *self.files, *self.axes):
+        for name in (*self.named, *self.files, *self.axes, *self.choose):
             if name not in self.grid:
                 raise unknown_name("axis", name, self.grid)
         self._check_metrics()

@@ -269,11 +269,10 @@ def tune(study: Study, options: TuneOptions | None = None, script: str = "") -> 
     Raises:
         UsageError: nothing was started or written.
     """
-    options = options or TuneOptions()
-    study, options = settled(study, options)
-    study = resolve(study, options)
-    check(study, call=begun(study, options) is None)
-    sitting = Tuning(study, options, script)
+    study, asked = settled(study, options or TuneOptions())
+    study = resolve(study, asked)
+    check(study, call=begun(study, asked) is None)
+    sitting = Tuning(study, asked, script)
     return sitting.run(), sitting.folder
 
 
