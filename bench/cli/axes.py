@@ -118,6 +118,11 @@ class Subject:
         return found
 
     @cached_property
+    def aliases(self) -> dict[str, str]:
+        """Each other name of a parameter -> its own."""
+        return {alias: name for family in self._families.values() for alias, name in family.aliases.items()}
+
+    @cached_property
     def varied(self) -> dict[str, str]:
         """The name of each axis that is no parameter -> the option that it sets."""
         names = {name: name for name in VARIED} | {f"{name}_s": name for name in TIMES}
@@ -227,17 +232,31 @@ class Subject:
 
     @cached_property
     def unequal_conditions(self) -> list[str]:
-        """The options of the load and the network that variants give different values."""
+        """The options of the load and the network in which variants make the trials differ."""
         given: dict[str, dict[str, Any]] = {}
         for label, settings in self._settings.items():
             for name, value in settings.items():
                 if name in self.varied and name not in variants.OPTIONS:
-                    given.setdefault(self.varied[name], {})[label] = value
+                    given.setdefault(self.varied[name], {})[label] = _as_option(name, value)
         return [
             option
             for option, values in given.items()
-            if len({values.get(each, self.options.get(option)) for each in self.protocols}) > 1
+            if self._matters(option, {values.get(each, self.options.get(option)) for each in self.protocols})
         ]
+
+    def _matters(self, option: str, values: set[Any]) -> bool:
+        """Whether these values give different trials. Two may be spellings of the same, or of the default (None)."""
+        if len(values) == 1:
+            return False
+        protocol = self.names[self.protocols[0]]
+        common = {name: value for name, value in self.options.items() if name not in ("param", FAULT, option)}
+        others = {name: value for name, value in common.items() if name not in with_rivals([option])}
+        options = (common if value is None else others | {option: value} for value in values)
+        try:
+            first, *rest = (Subject((protocol,), each, self.runtime).trial() for each in options)
+        except UsageError:  # it makes sense only together with an axis or another setting
+            return True
+        return any(each != first for each in rest)
 
     def check_variants(self, axes: Iterable[str]) -> None:
         """Raise :class:`UsageError` if a variant is invalid, or sets what an axis varies."""
@@ -321,7 +340,7 @@ class Subject:
             elif (option := self._option(name)) in given:
                 raise UsageError(f"{option} is given twice: leave out the axis or the option {OPTIONS[option].opts[0]}")
             else:
-                given[option] = _typed(name, value) if name.endswith("_s") else value
+                given[option] = _as_option(name, value)
         if not given.get("torture"):  # that draws its own parameters
             params += self._own_draws(protocol, params)
         if any(self.varied.get(name) in FILES for name in self._differing(varied)) and not any(
@@ -383,6 +402,11 @@ class Subject:
                 given = for_system(given)
             given["duration"] = given["duration"] or DURATION
         return cell_trial(RunOptions(**given), names, sizes_differ=sizes_differ)
+
+
+def _as_option(name: str, value: Any) -> Any:
+    """The value of an axis as its option takes it."""
+    return _typed(name, value) if name.endswith("_s") else value
 
 
 def _typed(name: str, value: Any) -> str:

@@ -13,8 +13,8 @@ import click
 from protocols.family import Family
 
 from .. import plugins
-from ..errors import UsageError, unknown_name
-from ..faults.placeholders import FAULT, fills, placeholders
+from ..errors import UsageError
+from ..faults.placeholders import FAULT, NONE, fills, placeholders
 from ..results.grid import split
 from .axes import PROTOCOL, Subject, assignments
 from .trial_options import OPTIONS, take, with_rivals
@@ -57,9 +57,11 @@ class Arguments:
         chosen = self._with_protocols(axes.pop(PROTOCOL, ""), variants)
         by_options = [each for name, value in options.items() for each in chosen._set_by(name, value)]
         named = with_rivals([*map(chosen._subject_of, (*axes, *conditions)), *by_options])
+        named |= self._parameters - chosen._parameters  # those of the protocols that were left out
         changed = replace(
             chosen,
             axes=chosen._replaced(self.axes, axes, named),
+            variants=[text if text in variants else chosen._stripped(text, named) for text in chosen.variants],
             options=chosen._options_with(options, named),
             across=chosen._replaced(self.across, conditions, named),
         )
@@ -83,6 +85,13 @@ class Arguments:
         return Subject(tuple(dict.fromkeys(protocols)))
 
     @property
+    def _parameters(self) -> set[str]:
+        return set(map(self._parameter, self._subject.parameters))
+
+    def _parameter(self, name: str) -> str:
+        return f"param.{self._subject.aliases.get(name, name)}"
+
+    @property
     def _placeholders(self) -> list[str]:
         return placeholders([*self.options.get(FAULT, ()), self.axes.get(FAULT, ""), self.across.get(FAULT, "")])
 
@@ -92,13 +101,20 @@ class Arguments:
             return f"{{{axis.removesuffix('_s')}}}"
         if axis in self._subject.varied or axis == FAULT:
             return self._subject.varied.get(axis, axis)
-        return axis if axis.startswith("env.") else f"param.{axis}"
+        return axis if axis.startswith("env.") else self._parameter(axis)
 
     def _set_by(self, option: str, value: Any) -> list[str]:
         """What an option sets, named as by :meth:`_subject_of`."""
         if option not in MERGED:
             return [option]
-        return [f"{option}.{text.partition('=')[0].strip()}" for text in value]
+        names = (text.partition("=")[0].strip() for text in value)
+        return [self._parameter(name) if option == "param" else f"{option}.{name}" for name in names]
+
+    def _stripped(self, text: str, named: set[str]) -> str:
+        """A variant of the script, without the settings that the command line replaces."""
+        variant = Variant.parse(text)
+        kept = {name: value for name, value in variant.settings.items() if self._subject_of(name) not in named}
+        return text if kept == variant.settings else replace(variant, settings=kept).text
 
     def _replaced(self, own: Mapping[str, str], given: Mapping[str, str], named: set[str]) -> dict[str, str]:
         """The script's axes in their order, then the further ones of the command line."""
@@ -106,6 +122,8 @@ class Arguments:
 
     def _options_with(self, given: Mapping[str, Any], named: set[str]) -> dict[str, Any]:
         options = {name: value for name, value in self.options.items() if name not in named} | dict(given)
+        if options.get(FAULT) == (NONE,):
+            del options[FAULT]
         for name in (each for each in MERGED if each in self.options):
             kept = [text for text in self.options[name] if named.isdisjoint(self._set_by(name, [text]))]
             options[name] = (*kept, *given.get(name, ()))
@@ -128,7 +146,7 @@ def _parsed(words: Sequence[str]) -> tuple[dict[str, str], dict[str, Any], tuple
             given = dict(context.params)
             return assignments(given["axes"]), take(given), given["variant"]
     except click.NoSuchOption as error:
-        raise unknown_name("option", error.option_name, [FLAG, *(each.opts[0] for each in OPTIONS.values())]) from None
+        raise UsageError(f"unknown option {error.option_name}: see --help, and 'bench run --help'") from None
     except click.ClickException as error:
         message = error.format_message().rstrip(".")
         raise UsageError(message[:1].lower() + message[1:]) from None

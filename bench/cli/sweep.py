@@ -308,7 +308,7 @@ def _script_help(script: str, path: Path) -> str:
     from ..sweep.scripts import load
 
     context, sweep = click.get_current_context(), load(path)
-    refused = {*OPTIONS, "variant"} - {"fault"} if sweep.origin is None else ()
+    refused = {"protocol", *({*OPTIONS, "variant"} - {"fault"} if sweep.origin is None else ())}
     taken = [each for each in context.command.params if each.name not in refused]
     options = context.make_formatter()
     SectionedCommand("sweep", params=taken).format_options(context, options)

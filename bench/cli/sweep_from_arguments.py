@@ -17,7 +17,7 @@ from protocols.family import Family
 from .. import plugins
 from ..bundle import families
 from ..errors import UsageError, nearest_name
-from ..faults.placeholders import FAULT
+from ..faults.placeholders import FAULT, NONE
 from ..results.grid import UNUSED, axis_title, listed
 from ..sweep import Options, Sweep, scripts
 from ..sweep.capacity import SEARCHES
@@ -113,6 +113,10 @@ def for_script(
         UsageError: the script has its own trial function, to which an option does not apply.
     """
     if sweep.origin is not None:
+        trial_options = {name: value or (NONE,) if name == FAULT else value for name, value in trial_options.items()}
+        for option, value in trial_options.items():
+            if not arguments({option: value}) and OPTIONS[option].opts[0] in sweep.origin.keywords:
+                raise UsageError(f"{option}={value!r} cannot take back what the sweep {name} gives: change the script")
         flags = [*arguments(dict(trial_options)), *(word for text in variants for word in (FLAG, text))]
         return replace(options, overrides=(*axes, *flags))
     if variants:
@@ -209,7 +213,7 @@ def protocol_sweep(
 
 def _unequal(options: Sequence[str]) -> str:
     differing = listed([axis_title(name) for name in options])
-    return f"The variants differ in their {differing}, so each is a condition of its own, and not a setting to choose."
+    return f"The variants differ in their {differing}, so they ran under different conditions."
 
 
 def _check_distinct(subject: Subject, point: Mapping[str, Any]) -> None:

@@ -24,14 +24,18 @@ OPTIONS: dict[str, click.Option] = {
     and (each.section in SECTIONS or each.name in CHECKS)
     and each.name not in OF_THE_VERB
 }
-RIVALS = ({"rate", "threads"}, {"skew", "zipf"}, {"network", "latency"})
-"""Options of which a trial takes only one."""
+RIVALS = (
+    ("rate", "threads"), ("arrival", "threads"), ("network", "latency"), ("zipf", "skew"), ("zipf", "distribution"),
+    ("workload", "mix"), ("write_share", "workload"), ("write_share", "mix"),
+    ("conflict_share", "keys"), ("conflict_share", "distribution"),
+)  # fmt: skip
+"""Pairs of options of which a trial takes only one."""
 
 
 def with_rivals(names: Iterable[str]) -> set[str]:
     """All that these options replace, where they override others."""
     given = set(names)
-    return given.union(*(rivals for rivals in RIVALS if rivals & given))
+    return given.union(*(pair for pair in RIVALS if not given.isdisjoint(pair)))
 
 
 def trial_options(command: click.Command) -> click.Command:

@@ -26,11 +26,13 @@ class Variant:
         label: its value on the axis ``protocol``.
         protocol: the name of the protocol or real system.
         settings: name -> value, as they were typed.
+        typed: the protocol as it was given, which may be a file.
     """
 
     label: str
     protocol: str
     settings: Mapping[str, str]
+    typed: str = ""
 
     @classmethod
     def parse(cls, text: str) -> Variant:
@@ -57,7 +59,13 @@ class Variant:
             if name in settings:
                 raise UsageError(f"{name} is given twice in the variant {label}: leave one out")
             settings[name] = value
-        return cls(label, plugins.protocol_of(protocol), settings)
+        return cls(label, plugins.protocol_of(protocol), settings, protocol)
+
+    @property
+    def text(self) -> str:
+        """What :meth:`parse` reads it from."""
+        settings = (f"{name}={value}" for name, value in self.settings.items())
+        return f"{self.label}: {shlex.join([self.typed or self.protocol, *settings])}"
 
     @property
     def meaning(self) -> str:

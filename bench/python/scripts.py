@@ -9,6 +9,7 @@ from typing import Any, TypeVar
 
 from protocols.family import Family
 
+from ..cli.axes import PROTOCOL, VARIED
 from ..cli.script_arguments import Arguments
 from ..cli.sweep_from_arguments import protocol_sweep
 from ..cli.trial_options import OPTIONS
@@ -16,8 +17,10 @@ from ..cli.tune_target import of_protocols
 from ..errors import UsageError, nearest_name
 from ..sweep import Options, Sweep
 from ..sweep.origin import Origin, rewording
+from ..sweep.plots import check_plots
+from ..trial.capacity import MAX
 from ..tune import Study, TuneOptions
-from .values import typed_axes, typed_options, typed_range
+from .values import REGIONS, typed_axes, typed_options, typed_range
 
 Protocols = str | Path | Family | Sequence[str | Path | Family]
 Asked = TypeVar("Asked", Options, TuneOptions)
@@ -76,7 +79,9 @@ def sweep_of(protocols: Protocols, grid: Any, named: Mapping[str, Any], given: M
     spelling = _spelling([*given, "want", "show"]) | {"--variant": "variants"}
     with rewording(spelling):
         plain, _ = build(Options())
-    return replace(plain, **own, origin=Origin(plain, build, spelling, tuple(own)))
+    sweep = replace(plain, **own, origin=Origin(plain, build, spelling, tuple(own)))
+    check_plots(sweep)
+    return sweep
 
 
 def study_of(protocols: Protocols, values: Any, named: Mapping[str, Any], given: Mapping[str, Any]) -> Study:
@@ -114,6 +119,8 @@ def _names(protocols: Protocols) -> list[str | Path | Family]:
 
 def _title(named: Mapping[str, Any]) -> dict[str, Any]:
     """The name and the question, if they were given."""
+    if "/" in _checked("name", named["name"], str):
+        raise UsageError(f"name={named['name']!r} is invalid: it begins the name of a folder, so it cannot contain /")
     return {name: text for name in ("name", "question") if (text := _checked(name, named[name], str))}
 
 
@@ -132,6 +139,8 @@ def _texts(name: str, value: Any) -> tuple[str, ...]:
 def _axes(name: str, value: Any) -> dict[str, Any]:
     if value is not None and not (isinstance(value, Mapping) and all(isinstance(each, str) for each in value)):
         raise UsageError(f"{name}={value!r} is invalid: give a dictionary, as in {{'nodes': [3, 5]}}")
+    if PROTOCOL in (value or {}):
+        raise UsageError(f"{PROTOCOL} is not an axis of {name}: give the list of protocols as the first argument")
     return dict(value or {})
 
 
@@ -139,14 +148,16 @@ def _separated(
     given: Mapping[str, Any], of_run: Mapping[str, tuple[str, type | tuple[type, ...]]], keywords: Iterable[str]
 ) -> tuple[dict[str, Any], dict[str, Any]]:
     """The defaults of a run's options by their fields, and the options of the trials."""
-    for name in given:
+    for name, value in given.items():
         if name in OF_ONE_RUN:
             flag = "--" + name.replace("_", "-")
             raise UsageError(f"{name} is not for a script, because it concerns one run: give {flag} to the command")
         if name not in (*of_run, *OPTIONS):
             unknown = nearest_name("argument", name, [*keywords, *of_run, *OPTIONS], cutoff=0.7)
-            hint = f": if it is a parameter of the protocol, write param={{{name!r}: {given[name]!r}}}"
+            hint = f": if it is a parameter of the protocol, write param={{{name!r}: {value!r}}}"
             raise UsageError(unknown if unknown.endswith("?") else unknown + hint)
+        if name in VARIED and name not in REGIONS and (isinstance(value, list | range) or str(value) == MAX):
+            raise UsageError(f"{name}={value!r} is an axis: put {{{name!r}: {value!r}}} into the second argument")
     defaults = {
         field: _checked(name, given[name], kind)
         for name, (field, kind) in of_run.items()
@@ -158,7 +169,7 @@ def _separated(
 def _compatible(defaults: Mapping[str, Any], asked: Options) -> dict[str, Any]:
     """The script's defaults, without those that contradict the command line."""
     contradicted = {
-        "live": asked.runtime == "sim",
+        "live": asked.runtime == "sim" or (asked.runtime == "ray" and asked.seeds is not None),
         "runtime": asked.live is not None and bool(asked.live) != (defaults.get("runtime") == "ray"),
         "seeds": asked.precision is not None,
         "precision": asked.seeds is not None or asked.runtime == "ray",

@@ -69,6 +69,7 @@ def run_sweep(
     from ..cli.trial_options import OPTIONS
     from ..results.mirror import folder_for
     from ..sweep import Options, Sweep, load
+    from ..sweep.preparing import typed_name
 
     for name in options:
         if name not in OPTIONS:
@@ -83,6 +84,7 @@ def run_sweep(
     beside = [*written, *["variant"] * bool(variants)]
     if isinstance(sweep, (str, Path)) and (path := script_of(sweep, trial_options=beside)) is not None:
         script, sweep = path.stem, load(path)
+        how = how if sweep.origin is None else replace(how, script=typed_name(path))
     if not isinstance(sweep, Sweep):
         names = sweep if isinstance(sweep, Sequence) and not isinstance(sweep, str) else [sweep]
         sweep, how = protocol_sweep(names, typed_axes(axes), written, how, variants)

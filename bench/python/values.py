@@ -23,6 +23,8 @@ def as_typed(name: str, value: Any) -> Any:
     limits.check_depth(value, name)
     if name in ("param", "env") and isinstance(value, Mapping):
         return tuple(f"{key}={param_text(each)}" for key, each in value.items())
+    if name == "nemesis" and isinstance(value, bool | list | tuple):
+        return {True: "general", False: "none"}[value] if isinstance(value, bool) else ",".join(value)
     if name == "mix" and isinstance(value, Mapping):
         return ",".join(f"{operation}={share}" for operation, share in value.items())
     if name in REGIONS and isinstance(value, Mapping):
@@ -78,6 +80,10 @@ def typed_axes(grid: Mapping[str, Any]) -> dict[str, str]:
             raise UsageError(f"the axis {name} of the grid has no values")
         if name in ("latency", "client_latency"):  # numbers are seconds, as in make_trial
             values = tuple(format_duration(float(each) * 1e9) if isinstance(each, Real) else each for each in values)
+        if name == "fault":
+            values = tuple("none" if each is None else each for each in values)
+            if not all(isinstance(each, str) for each in values):
+                raise UsageError("each value of the axis fault is one fault: give the faults of all cells as fault=")
         if name in REGIONS:
             values = tuple(as_typed(name, each) for each in values)
         typed[name] = ",".join(map(param_text, values))

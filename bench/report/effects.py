@@ -313,7 +313,7 @@ def _at_most(metric: Measure, line: Sequence[Group]) -> str:
         estimates = [group.estimate(metric) for group in line]
         values = {each.value for found in filter(None, estimates) for each in found.readings}
         constant = all(estimates) and len(values) == 1 and math.inf not in values
-        return f"stays at {value_of(line[0], metric)}" * constant
+        return f"stays at {value_of(line[0], metric)}".replace("at at least", "at least") * constant
     if share < SMALL[-1]:
         return f"changes by less than {next(each for each in SMALL if share < each):.0%}"
     size = f"{math.ceil(10 * share) / 10:.0%}" if share < 1 else f"a factor of {math.ceil(1 + share):,}"

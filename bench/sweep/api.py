@@ -166,7 +166,7 @@ class Sweep:
 
     @staticmethod
     def of(
-        protocols: str | Path | Family | Sequence[str | Path | Family],
+        protocols: str | Path | Family | Sequence[str | Path | Family] = (),
         grid: Mapping[str, Any] | None = None,
         *,
         variants: str | Sequence[str] = (),
@@ -185,6 +185,7 @@ class Sweep:
 
         Args:
             protocols: a protocol, a real system, a file that declares one, or a ``Family``. A list compares several.
+                It may be left out if there are ``variants``.
             grid: maps each axis to a list of values, or to the text that would follow ``AXIS=``.
             variants, want, show, decide, note: as ``--variant``, ``--want``, ``--show``, ``--decide`` and ``--note``.
             plots: the plots that begin the report. Each is a dictionary with keyword arguments of :func:`bench.plot`.
@@ -233,6 +234,8 @@ class Sweep:
             if name not in self.grid:
                 raise unknown_name("axis", name, self.grid)
         self._check_metrics()
+        if not self.command:  # Sweep.of has checked them against the script's own axes, which an override may remove
+            check_plots(self)
 
     def _error_for_compute(self, refused: str) -> UsageError:
         instead = self.live_instead or "bench sweep PROTOCOL NAME=VALUE,VALUE"
@@ -327,7 +330,6 @@ class Sweep:
             if not cells:
                 raise UsageError("none of these cells has live trials: leave out --runtime ray")
         self._check_trial_limit(cells, options)
-        check_plots(self, cells)
         if options.live:
             check_live(cells)
         return calibrated(cells, self.calibration(options)), options, skipped
@@ -414,6 +416,8 @@ class Sweep:
         """
         if self.origin is not None:
             sweep, options = settled(self, options or Options())
+            if not options.script:  # the command that resumes it has to say all that it declares
+                options = replace(options, want=options.want or sweep.want, show=(*sweep.show, *options.show))
             return sweep.run(options, script)
         cells, options, skipped = self._plan(options or Options())
         calibration, with_faults = self.calibration(options), self.under(options)

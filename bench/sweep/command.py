@@ -177,7 +177,7 @@ def parse(sweep: Sweep, argv: Sequence[str]) -> Options:
         )
 
     try:
-        command.main(as_overrides(sweep, argv), standalone_mode=False)
+        command.main(list(argv) if sweep.origin else as_overrides(sweep, argv), standalone_mode=False)
     except click.ClickException as error:
         print(f"bench: {error.format_message()[:1].lower()}{error.format_message()[1:].rstrip('.')}", file=sys.stderr)
         raise SystemExit(2) from None

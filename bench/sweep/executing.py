@@ -57,12 +57,14 @@ def execute(sweep: Sweep, options: Options, script: str = "", path: Path | None 
     """Run a sweep, print its answer and write its report. Return the exit code, which is 130 after Ctrl-C."""
     try:
         with in_its_words(sweep, _typed_flags(options)):
-            sweep, options = settled(sweep, options)
-            echo(options.overrides, sweep.files, sweep.grid)
-            if options.dry_run:
-                dry_run(sweep, options)
-                return EXIT_VALID
-            return _execute(sweep.under(options), options, script, path)
+            if sweep.origin is not None:
+                sweep, options = settled(sweep, options)
+                sweep.chosen(options)  # only its errors are about arguments; later ones may quote commands
+        echo(options.overrides, sweep.files, sweep.grid)
+        if options.dry_run:
+            dry_run(sweep, options)
+            return EXIT_VALID
+        return _execute(sweep.under(options), options, script, path)
     except UsageError as error:
         print(f"bench: {refusal(error, script)}", file=sys.stderr)
         return 2

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 from ..errors import UsageError, unknown_name
 from ..report.conclusions import concluded
-from ..results.grid import Cell
+from ..results.files import warn_once
 from ..results.result import Conclusion, SweepResult
 from ..summary.clients import PARTS
 from ..summary.metrics import column_of
@@ -25,7 +25,7 @@ EXAMPLE = "plots=[{'x': 'nodes', 'y': 'p99'}]"
 def conclusion_of(sweep: Sweep, result: SweepResult) -> tuple[Conclusion, str | None]:
     """As :func:`bench.report.conclusions.concluded`, with the sweep's plots before those of its conclusion.
 
-    A plot that does not fit the trials is left out, and the second value says why.
+    A plot that does not fit the trials is left out with a note. An override may have left its axis only one value.
     """
     conclusion, problem = concluded(result, sweep.conclude)
     if not sweep.plots or not any(row.result.trial == "complete" for row in result.rows):
@@ -35,11 +35,13 @@ def conclusion_of(sweep: Sweep, result: SweepResult) -> tuple[Conclusion, str | 
 
     panels = []
     problems = _each(sweep.plots, lambda request: panels.append(panel(requested(result, request))))
-    problems = [f"{each}; the report has the other plots, and bench plot draws more" for each in problems]
-    return replace(conclusion, panels=(*panels, *conclusion.panels)), problem or next(iter(problems), None)
+    notes = [f"The report leaves out {each}." for each in problems]
+    for note in notes:
+        warn_once(note, result.folder)
+    return replace(conclusion, panels=(*panels, *conclusion.panels), details=(*conclusion.details, *notes)), problem
 
 
-def check_plots(sweep: Sweep, cells: Sequence[Cell]) -> None:
+def check_plots(sweep: Sweep) -> None:
     """Raise :class:`UsageError` for a plot that is malformed or has an unknown name, before any trial runs."""
     if not isinstance(sweep.plots, list | tuple):
         raise UsageError(f"plots={sweep.plots!r} is invalid: give a list of dictionaries, as in {EXAMPLE}")
@@ -48,11 +50,11 @@ def check_plots(sweep: Sweep, cells: Sequence[Cell]) -> None:
     from ..report.plotting.plot import RUNTIME
     from ..report.plotting.request import check_request
 
-    axes = [*cells[0].point, *PARTS, RUNTIME]
+    axes = [*sweep.grid, *PARTS, RUNTIME]
     own_metrics = sweep.measure is not None or sweep.compute is not None  # their names are known only after a trial
 
     def is_axis(name: str) -> bool:
-        return name in axes or f"{name}_s" in axes
+        return not {name, f"{name}_s", name.removesuffix("_s")}.isdisjoint(axes)
 
     def check(request: Request) -> None:
         check_request(request)

@@ -363,7 +363,10 @@ def execute(study: Study, options: TuneOptions, script: str = "", path: Path | N
     """Run, report, and print the answer; return the exit code, which is 4 where nothing keeps the constraints."""
     typed = [*options.settings, *["--want"] * bool(options.want), *["--across"] * bool(options.across)]
     with in_its_words(study, typed):
-        return _execute(*settled(study, options), script, path)
+        if study.origin is not None:
+            study, options = settled(study, options)
+            resolve(study, replace(options, out=None))  # only its errors are about arguments; later ones quote commands
+    return _execute(study, options, script, path)
 
 
 def _execute(study: Study, options: TuneOptions, script: str, path: Path | None) -> int:

@@ -89,6 +89,25 @@ def test_other_faults_take_the_axes_of_their_placeholders_along():
     assert command(sweep, "'fault=none,crash n1 at 1s'") == "raft 'fault=none,crash n1 at 1s'"
 
 
+@pytest.mark.parametrize(
+    ("arguments", "line", "expected"),
+    [
+        ({"protocols": "vr", "param": {"election_timeout_s": (1, 2)}}, "view_timeout_s=3..4", "vr view_timeout_s=3..4"),
+        ({"protocols": ["raft", "abd"], "grid": {"heartbeat_s": [0.1]}}, "protocol=abd", "abd"),
+        ({"protocols": "raft", "rate": 1, "arrival": "constant"}, "--threads 2", "raft --threads 2"),
+        ({"protocols": "raft", "fault": "crash n1 at 1s"}, "--fault none", "raft"),
+        ({"variants": "a: raft latency=1ms rate=5"}, "--latency 2ms", "--variant 'a: raft rate=5' --latency 2ms"),
+    ],
+)
+def test_what_would_contradict_the_command_line_gives_way(arguments, line, expected):
+    assert command(Sweep.of(**arguments), line) == expected
+
+
+def test_an_option_that_cannot_be_taken_back_is_refused():
+    with pytest.raises(UsageError, match="fifo=False cannot take back"):
+        run_sweep(Sweep.of("raft", fifo=True), fifo=False)
+
+
 def test_variants_are_added_replaced_and_selected():
     sweep = Sweep.of("vr", variants=["a: raft nodes=3", "b: raft nodes=5"])
     assert command(sweep, "--variant 'a: zab' --variant 'c: abd'").count("--variant") == 3
@@ -103,6 +122,7 @@ def test_variants_are_added_replaced_and_selected():
         ({"live": 4}, {"runtime": "sim"}, (20, 0)),
         ({"runtime": "sim", "seeds": 7}, {}, (7, 0)),
         ({"runtime": "sim", "seeds": 7}, {"live": 2}, (7, 2)),
+        ({"live": 4}, {"runtime": "ray", "seeds": 5}, (0, 5)),
         ({"runtime": "ray"}, {"live": 0}, (20, 0)),
         ({"runtime": "sim", "precision": 0.1}, {"runtime": "ray"}, (0, 3)),
     ],
@@ -130,6 +150,7 @@ def test_what_is_set_afterwards_survives_an_override():
         ("pre_vote=False", "write param={'pre_vote': False}"),
         ('latency="20"', ": latency '20' has no unit"),
         ('rate="many"', "rate=many is invalid"),
+        ("keys=[1, 2]", "put {'keys': [1, 2]} into the second argument"),
         ("seeds=-1", "seeds=-1 is out of range"),
         ('want="p98"', "unknown metric in want 'p98'"),
         ('show="p98"', "unknown metric in show 'p98'"),
@@ -163,12 +184,14 @@ def test_it_gets_the_shared_answer_its_plots_and_a_command_that_resumes_it(bench
     assert described.resume.startswith("bench sweep sizes.py --latency 1ms ")
     again = run_sweep("sizes.py", {"nodes": [3, 5, 7]}, latency="1ms", out="first")
     assert sorted((row.point["nodes"], row.sitting) for row in again.rows) == [(3, 1), (5, 1), (7, 2)]
+    assert again.description.resume.startswith("bench sweep sizes.py nodes=3,5,7 --latency 1ms ")
+    assert "--duration 0.3 --rate 100 --latency 1ms, not" in bench("sweep", "sizes.py", "--out", "first").output
 
 
-def test_a_plot_that_does_not_fit_the_trials_leaves_the_report(bench):
-    done = bench("sweep", script(SMALL + ', plots=[{"kind": "heat"}]'), "--out", "first")
-    assert (done.exit_code, Path("first/report.html").is_file()) == (2, True)
-    assert "plots[0]: a heat map needs two axes" in done.output
+def test_a_plot_whose_axis_is_overridden_is_left_out_with_a_note(bench):
+    done = bench("sweep", script(SMALL + ', plots=[{"x": "nodes"}]'), "--nodes", "3", "--out", "first")
+    assert (done.exit_code, Path("first/report.html").is_file()) == (0, True)
+    assert "The report leaves out plots[0]: " in done.output
 
 
 def test_a_published_result_names_the_script_and_can_be_checked(bench):
