@@ -415,10 +415,10 @@ class Sweep:
             UsageError: the sweep or an option is invalid. Nothing was started or written.
         """
         if self.origin is not None:
-            sweep, options = settled(self, options or Options())
-            if not options.script:  # the command that resumes it has to say all that it declares
-                options = replace(options, want=options.want or sweep.want, show=(*sweep.show, *options.show))
-            return sweep.run(options, script)
+            sweep, asked = settled(self, options or Options())
+            if not asked.script:  # the command that resumes it has to say all that it declares
+                asked = replace(asked, want=asked.want or sweep.want, show=(*sweep.show, *asked.show))
+            return sweep.run(asked, script)
         cells, options, skipped = self._plan(options or Options())
         calibration, with_faults = self.calibration(options), self.under(options)
         fixed = self.fixed or shlex.join(word for fault in options.faults for word in ("--fault", fault))
