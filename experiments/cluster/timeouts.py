@@ -14,7 +14,7 @@ sweep = Sweep.of(
     duration="3s",
     latency="lognormal(5ms,0.5)",
     fault=["pause leader at 300ms for 120ms", "crash leader at 1s"],
-    want="no needless elections, then outage",
+    show="needless_elections",
     decide=True,
 )
 

@@ -68,6 +68,11 @@ class _Field:
         """Whether it is a verdict that nobody should have to look for."""
         return self.heading == VERDICT and not all(each.text.startswith(SOUND) for each in self.cells.values())
 
+    @property
+    def only_notes_differ(self) -> bool:
+        """Whether it is a sound verdict that is the same in all rows, except for what stands beneath it."""
+        return self.heading == VERDICT and not self.alarms and len({each.text for each in self.cells.values()}) == 1
+
 
 def brief_table(summary: Summary, chosen: Collection[Group] = (), width: int = WIDTH) -> Table:
     """The table of a summary, in which the ``chosen`` cells are marked."""
@@ -93,14 +98,18 @@ def brief_table(summary: Summary, chosen: Collection[Group] = (), width: int = W
             break
         if each not in needed and laid_out([*needed, each], across).fits(width):
             needed.append(each)
-    table = laid_out(needed, across)
+    # Where room is short, a verdict gets no column only to count the disturbed trials.
+    spared = [] if laid_out(needed, across).fits(width) else [each for each in needed if each.only_notes_differ]
+    needed = [each for each in needed if each not in spared]
+    table, cells = laid_out(needed, across), _cells_of_metrics(needed)
     if not table.fits(width):  # what was asked for comes before its intervals
         table.rows = [[*row[: table.labels], *map(_bare, row[table.labels :])] for row in table.rows]
-    equal = [each for each in fields if (each.equal or _nearly_equal(each)) and each not in needed]
+        cells = list(map(_bare, cells))
+    equal = [each for each in fields if (each.equal or _nearly_equal(each) or each in spared) and each not in needed]
     said = [
         _in_every_row([each for each in equal if not (each.metric and summary.effects.service)]),
         SERVICE_NOTE * any(each.heading == SERVICE for each in needed),
-        legend_of(groups, [*_cells_of_metrics(needed), *map(_bare, _cells_of_metrics(equal))]),
+        legend_of(groups, [*cells, *map(_bare, _cells_of_metrics(equal))]),
         shares_note([each.metric for each in needed if each.metric]),
         table.note,
     ]
