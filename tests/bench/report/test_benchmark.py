@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 
 from bench.report import markdown
+from bench.report.benchmark.brief import brief_table
 from bench.report.conclusions import concluded
 from bench.report.first_screen import opening
 from bench.report.panels import panels
@@ -19,6 +20,7 @@ from bench.results.answer import Choice, Comparison, words
 from bench.results.store import Description, Row
 from bench.stats.assess import failed
 from bench.stats.intervals import interval
+from bench.summary import summarize
 from bench.sweep import SweepResult
 from bench.trial import Bias, ClientOutage, Harm, Latency, MachineBias, Result, Timeline, Trial
 from bench.workload.spec import Workload
@@ -153,3 +155,11 @@ def test_the_published_result_has_the_table_the_conditions_and_the_plot(tmp_path
     assert "| raft | 101/s | 2.00 ms | 10.0 ms | 200 ms (100-300) |" in (tmp_path / "table.md").read_text()
     assert "The hosts shared two cores." in (tmp_path / "answer.md").read_text()
     assert (tmp_path / "plot-1.png").is_file()
+
+
+def test_a_narrow_table_has_no_column_only_for_the_count_of_disturbed_trials() -> None:
+    late = trials(0.3, bias=Bias(machines=HOSTS, timer_lateness_p99_s=0.107))
+    summary = summarize(swept(trials(0.1), late))
+    wide, narrow = (brief_table(summary, width=width) for width in (100, 20))
+    assert (wide.columns[-1].name, narrow.columns[-1].name) == ("verdict", "outage")
+    assert "verdict valid" in narrow.legend
