@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 import re
+import shlex
 from pathlib import Path
 
 import pytest
+from click.testing import CliRunner
 
 import bench
 from bench import reference
-from bench.cli import VERBS
+from bench.cli import VERBS, main
 from tests.docs.pages import ROOT, WRITTEN, blocks
 from tests.docs.running import commands, run_page
 
@@ -40,8 +42,18 @@ def test_every_verb_is_in_a_command_of_some_page() -> None:
 def test_the_manual_shows_the_command_of_the_demo() -> None:
     recipe = (ROOT / "Makefile").read_text().partition("\ndemo:")[2].partition("\n\n")[0]
     demo = recipe.partition("$(BIN)/")[2].replace("\\\n", " ").removesuffix("$(SIMULATE)").split()
-    for page in (ROOT / "README.md", DOCS / "tradeoffs.md"):
-        assert demo in [line.split() for block in blocks(page) for line in commands(block)], page
+    assert demo in [line.split() for block in blocks(ROOT / "README.md") for line in commands(block)]
+
+
+def test_the_script_of_the_timeouts_has_the_trials_of_the_demo(monkeypatch: pytest.MonkeyPatch) -> None:
+    (demo,) = (line for block in blocks(ROOT / "README.md") for line in commands(block) if "--budget 120" in line)
+    trials = []
+    monkeypatch.setattr(
+        "bench.sweep.execute", lambda sweep, how, *_: trials.append([each.template for each in sweep.chosen(how)])
+    )
+    for arguments in (shlex.split(demo)[1:], ["sweep", "cluster/timeouts"]):
+        CliRunner().invoke(main, arguments, catch_exceptions=False)
+    assert trials[0] == trials[1]
 
 
 def test_the_reference_is_up_to_date() -> None:

@@ -10,6 +10,7 @@ import textwrap
 import time
 from pathlib import Path
 from random import Random
+from typing import BinaryIO
 
 import numpy as np
 import pyarrow as pa
@@ -57,8 +58,8 @@ def test_replaces_whole(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None
     first = simulated(Random(1), 50)
     write_history(first, path)
 
-    def torn(table: object, where: Path, **_: object) -> None:
-        where.write_bytes(b"PAR1 half of")
+    def torn(table: object, where: BinaryIO, **_: object) -> None:
+        where.write(b"PAR1 half of")
         raise OSError("no space left on device")
 
     monkeypatch.setattr(pq, "write_table", torn)

@@ -105,7 +105,7 @@ def test_a_violation_has_its_reason_and_its_remedy(tmp_path: Path) -> None:
 def test_a_script_with_a_table_follows_show_and_want(tmp_path: Path) -> None:
     command = "sweep vnodes nodes=10 tokens=1,100,400 allocation=random"
     shown = printed(f"{command} --show deviation,stddev", tmp_path)
-    assert "400 random" in shown and "No trial measured stddev. The script measures deviation" in shown
+    assert "0.054" in shown and "No trial measured stddev. The script measures deviation" in shown
     assert printed(f"{command} --want bytes", tmp_path).count(" > ") == 1
 
 

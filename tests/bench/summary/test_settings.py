@@ -39,7 +39,7 @@ def test_the_worst_cell_of_a_setting_decides() -> None:
     assert answer(result).startswith("Choose nodes 2: it has the shortest outage (300 ms).")
     summary = summarize(result)
     assert len(summary.groups) == 4 and summary.winner is not None and summary.winner.point == {"nodes": 2}
-    text = opening(result, "", None).text()
+    text = " ".join(opening(result, "", None).text().split())
     assert "900 ms" in text and "100 ms" not in text and "the worst over all values of loss" in text
 
 
