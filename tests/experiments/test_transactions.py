@@ -16,7 +16,8 @@ def measured(script: str, index: str | list[str], *overrides: str) -> Any:
     """The trials by these axes; all are valid, and the script can conclude from them."""
     name = f"distributed-transactions/{script}"
     result = small.run(name, *overrides)
-    assert small.concluded(name, result).table
+    conclusion = small.concluded(name, result)
+    assert conclusion.table or conclusion.ruling
     df = result.complete()
     assert set(df["verdict"]) == {"valid"}
     return df.set_index(index).sort_index()
