@@ -38,8 +38,10 @@ lint: setup
 	$(BIN)/python -m bench.refresh.pages --check
 
 # Reruns a few trials of each published result, regenerates the stale ones and refreshes the pages (docs/results.md).
+# Those that these pages show must be made with this release.
+LEAD_PAGES := README.md $(wildcard docs/tutorial*.md) docs/tradeoffs.md
 results: setup
-	$(BIN)/python -m bench.refresh $(ARGS)
+	$(BIN)/python -m bench.refresh $(addprefix --lead=,$(LEAD_PAGES)) $(ARGS)
 
 # Rewrites transcripts, and the noted seeds and scenarios of mutants, after a change of a protocol (docs/testing.md).
 renew: setup

@@ -40,7 +40,7 @@ def regenerate(folder: Path, jobs: int | None, live: bool = True) -> str:
         UsageError: it published nothing. Its exit code does not say so, as a sweep may be meant to find violations.
     """
     record, before = Published.read(folder), (folder / PROVENANCE).stat().st_mtime_ns
-    if any(cell.live for cell in record.cells):
+    if record.script_digest and any(cell.live for cell in record.cells):
         recorded = Recorded.load(record)
         if not live:
             republish(recorded, folder, jobs)
@@ -68,9 +68,17 @@ def unmoved(results: Path) -> int:
 @click.argument("names", nargs=-1)
 @click.option("--check", is_flag=True, help="Change nothing, and exit with code 1 if a result or a page is stale.")
 @click.option("--full", is_flag=True, help="Compare all simulated trials and the recommendation, not only a sample.")
+@click.option(
+    "--lead",
+    "leads",
+    multiple=True,
+    metavar="PAGE",
+    type=click.Path(exists=True, dir_okay=False, path_type=Path),
+    help="A page whose results must be made with this release. Repeat it for more pages.",
+)
 @click.option("--jobs", type=click.IntRange(min=1), help="Simulated trials at once.  [default: every core]")
 @escaped_output()
-def main(names: tuple[str, ...], check: bool, full: bool, jobs: int | None) -> None:
+def main(names: tuple[str, ...], check: bool, full: bool, leads: tuple[Path, ...], jobs: int | None) -> None:
     """Regenerate the stale results in results/, then refresh the pages that include them.
 
     NAMES are sections or results, such as consensus-algorithms or families. The default is all of them.
@@ -82,10 +90,11 @@ def main(names: tuple[str, ...], check: bool, full: bool, jobs: int | None) -> N
     for name in set(names) - known:
         print(f"bench: {unknown_name('published result', name, sorted(known))}", file=sys.stderr)
         raise SystemExit(2)
+    lead_of = {folder: page for page in reversed(leads) for folder in pages.shown_by(page)}
     counts: Counter[str] = Counter()
     for folder in (each for each in folders if not names or set(names) & set(called[each])):
         try:
-            found = examine(folder, full=full, jobs=jobs)
+            found = examine(folder, full=full, jobs=jobs, lead=lead_of.get(folder.resolve()))
             print(f"{found.state:12}{called[folder][2]}: {found.reason}", flush=True)
             if found.state == "stale" and not check:
                 found = Finding("regenerated", regenerate(folder, jobs, found.live))

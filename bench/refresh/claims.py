@@ -16,8 +16,8 @@ from ..results.store import all_columns
 from ..stats.intervals import interval, share
 from ..trial import Result
 
-MARGIN = 0.02
-"""A number that moves by a smaller share tells its reader nothing new, however narrow its interval is."""
+MARGIN = 0.2
+"""A number that moves by a smaller share leaves the answer as it is, however narrow its interval is."""
 ENOUGH = 20
 """Trials that must confirm that a number has moved. The interval of fewer is too often narrow by chance."""
 

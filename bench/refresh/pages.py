@@ -84,7 +84,7 @@ class Includes:
         parts = [
             f"<!-- not run: it takes minutes -->\n```sh\n{self._command(name)}\n{plot.command}\n```",
             f"[![{shows}]({self._link(folder / PICTURE)})]({self._link(folder)})",
-            f"{caption} {self._basis(name)}",
+            f"{caption} {self._basis(name)} This result was made with {self._release(name)}.",
             table,
         ]
         return "\n\n".join(filter(None, parts))
@@ -209,6 +209,11 @@ class Includes:
 
         return basis_of(self._folder(name))
 
+    def _release(self, name: str) -> str:
+        from ..sweep.published import Published
+
+        return Published.read(self._folder(name)).release
+
     def _lines(self, name: str) -> io.StringIO:
         return io.StringIO(self._read(name, "cells.csv"))
 
@@ -216,7 +221,7 @@ class Includes:
         return re.sub(r" --publish.*", "", json.loads(self._read(name, "provenance.json"))["command"])
 
     def _table(self, name: str, head: Sequence[str], body: Sequence[Sequence[str]]) -> str:
-        source = f"From [`{self._command(name)}`]({self._link(self._folder(name))})."
+        source = f"From [`{self._command(name)}`]({self._link(self._folder(name))}), made with {self._release(name)}."
         return "\n".join([*map(markdown_row, [head, ["---"] * len(head), *body]), "", self._basis(name), "", source])
 
     def _folder(self, name: str) -> Path:
@@ -294,6 +299,12 @@ def filled(root: Path, page: Path, text: str) -> str:
     except (CogError, SyntaxError) as error:
         raise UsageError(str(error).strip().rpartition("\n")[2]) from None
     return out.getvalue()
+
+
+def shown_by(page: Path) -> set[Path]:
+    """The folders of the results to which a page links, as absolute paths. Every included result has such a link."""
+    links = re.findall(r"]\(([^)\s]*results/[^/)\s]+/[^/)#\s]+)", page.read_text(encoding="utf-8", errors="replace"))
+    return {(page.parent / link).resolve() for link in links}
 
 
 def _pages(root: Path) -> Iterator[Path]:

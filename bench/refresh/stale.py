@@ -26,6 +26,7 @@ from ..sweep.published import LIVE, REFERENCE, SIMULATED, LiveTrials, Published,
 from ..sweep.publishing import write
 from ..trial import Result
 from ..units import plural
+from ..version import __version__
 from .claims import Number, changed_verdicts, frame_of, moved_numbers, numbers_of, values_of
 from .recorded import Recorded, point_of
 from .simulated import simulate
@@ -49,25 +50,31 @@ class Finding:
     live: bool = False
 
 
-def examine(folder: Path, *, full: bool = False, jobs: int | None = None) -> Finding:
+def examine(folder: Path, *, full: bool = False, jobs: int | None = None, lead: Path | None = None) -> Finding:
     """Compare the script and the grid with the record, and then today's simulated trials with the published ones.
 
     With ``full``, all simulated trials run again, ``jobs`` at once, and the recommendation is compared too. Paths in
-    the recorded command start from the current folder.
+    the recorded command start from the current folder. ``lead`` is a page that shows this result, and whose results
+    must all be made with this release.
 
     Raises:
         UsageError: the record cannot be read, or its command no longer works.
     """
     record = Published.read(folder)
+    live = any(cell.live for cell in record.cells)
+    if lead is not None and (release := record.release) != __version__:
+        return Finding("stale", f"{lead} shows it, and it was made with {release} instead of {__version__}", live)
     if not record.script_digest:
         return Finding("unchecked", f"run without a script, at {_commit(record.commit)}")
     if record.words[1] == "tune":
         return _examine_study(folder, record, full)
-    if not any(cell.seeds for cell in record.cells):
-        return Finding("unchecked", f"live, measured at {_commit(record.commit)}")
-    if record.calibrated:
-        return Finding("unchecked", f"simulated with the service times of one machine, at {_commit(record.commit)}")
-    recorded, live = Recorded.load(record), any(cell.live for cell in record.cells)
+    if record.calibrated or not any(cell.seeds for cell in record.cells):
+        script = scripts.find(record.words[2])
+        if script_digest(script) != record.script_digest:
+            return Finding("stale", f"the code of {script.name} has changed", live)
+        how = "simulated with the service times of one machine," if record.calibrated else "live, measured"
+        return Finding("unchecked", f"{how} at {_commit(record.commit)}")
+    recorded = Recorded.load(record)
     if grid_digest(recorded.grid) != record.grid_digest:
         return Finding("stale", "the grid or the trial of a cell has changed", live)
     if script_digest(recorded.script) != record.script_digest:
@@ -219,11 +226,11 @@ def _examine_study(folder: Path, record: Published, full: bool) -> Finding:
     from ..tune.options import resolve
     from .finalists import contradictions
 
-    if not (folder / publishing.REFERENCE).is_file():
-        return Finding("unchecked", f"live, measured at {_commit(record.commit)}")
     script = scripts.find(record.words[2], "study")
     if script_digest(script, "study") != record.script_digest:
         return Finding("stale", f"the code of {script.name} has changed")
+    if not (folder / publishing.REFERENCE).is_file():
+        return Finding("unchecked", f"live, measured at {_commit(record.commit)}")
     try:
         stored = msgspec.json.decode((folder / publishing.REFERENCE).read_bytes(), type=list[log.Measurement])
     except msgspec.MsgspecError:

@@ -101,6 +101,11 @@ class Published(msgspec.Struct, frozen=True, kw_only=True):
         """The code and the machine of the run."""
         return {name: getattr(self, name) for name in ORIGIN}
 
+    @property
+    def release(self) -> str:
+        """The version of quorumbench that ran its trials; of the live ones, if those were kept from an earlier run."""
+        return str((self.live_origin or self.origin)["versions"].get("quorumbench", "an unknown release"))
+
     def write(self, folder: Path) -> None:
         """Write one line per field and per cell, which keeps both the file and its diffs short."""
         fields = msgspec.structs.asdict(self)

@@ -29,10 +29,10 @@ def test_other_traces_are_no_change_but_a_shift_is(trials: int, with_interval: b
     assert alarms(trials, 2.5, with_interval) >= 0.9
 
 
-def test_an_exact_number_may_move_by_two_percent() -> None:
+def test_an_exact_number_may_move_by_a_fifth() -> None:
     number = Number("messages_per_operation", "median", 4.0, 5, 4.0, 4.0)
-    assert not number.contradiction([4.05] * 5)
-    assert number.contradiction([4.2] * 5) == "the median of messages_per_operation was 4, and is 4.2"
+    assert not number.contradiction([3.25] * 5)
+    assert number.contradiction([3.15] * 5) == "the median of messages_per_operation was 4, and is 3.15"
     assert "no longer measured" in number.contradiction([math.nan] * 5)
 
 

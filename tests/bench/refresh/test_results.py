@@ -13,12 +13,13 @@ from typing import Any
 
 import msgspec
 import pytest
+from click.testing import CliRunner
 
 from bench.errors import UsageError
 from bench.provenance import ROOT
 from bench.refresh import pages
-from bench.refresh.__main__ import command_for
-from bench.refresh.stale import differences, examine
+from bench.refresh.__main__ import command_for, main
+from bench.refresh.stale import Finding, differences, examine
 from bench.report import publication
 from bench.report.first_screen import opening
 from bench.report.publication import write_files
@@ -26,6 +27,7 @@ from bench.results.result import Conclusion, SweepResult
 from bench.sweep import Options, publishing, scripts
 from bench.sweep.published import Published, read_reference, sample
 from bench.systems.registry import description_of
+from bench.version import __version__
 
 SCRIPT = '''
 """A toy."""
@@ -218,6 +220,23 @@ def test_a_live_result_is_unchecked_and_names_its_commit() -> None:
     edit(FOLDER / "provenance.json", '"seeds": 3, "live": 0', '"seeds": 0, "live": 3')
     found = examine(FOLDER)
     assert (found.state, (record.commit or "unknown")[:7] in found.reason) == ("unchecked", True)
+    edit(TOY, "Take a.", "Take b.")
+    assert examine(FOLDER) == Finding("stale", "the code of toy.py has changed", live=True)
+
+
+def test_an_earlier_release_makes_a_result_stale_only_if_a_leading_page_shows_it() -> None:
+    record = publish(*run())
+    msgspec.structs.replace(record, versions={"quorumbench": "0.1.0"}).write(FOLDER)
+    page = marked('table("toy")')
+    Path("other.md").write_text("[Another one](results/scripts/toy-big)")
+    assert CliRunner().invoke(main, ["--lead", "other.md"]).exit_code == 0
+    assert "(results/scripts/toy), made with 0.1.0." in page.read_text()
+    checked = CliRunner().invoke(main, ["--check", "--lead", "page.md"])
+    assert checked.exit_code == 1
+    assert f"page.md shows it, and it was made with 0.1.0 instead of {__version__}" in checked.output
+    assert "1 regenerated" in CliRunner().invoke(main, ["--lead", "page.md", "--jobs", "1"]).output
+    assert f"made with {__version__}." in page.read_text()
+    assert CliRunner().invoke(main, ["--check", "--lead", "page.md"]).exit_code == 0
 
 
 def test_what_cannot_be_published_is_refused_before_the_run(tmp_path: Path) -> None:
@@ -293,7 +312,8 @@ def test_a_changed_protocol_regenerates_its_result_and_the_page() -> None:
 @pytest.mark.parametrize("section", sorted({each.parts[-3] for each in ROOT.glob("results/*/*/provenance.json")}))
 def test_the_published_results_are_current(section: str) -> None:
     """Together they take half an hour, which as one test may not fit into a shard."""
-    done = python("-m", "bench.refresh", "--check", section, cwd=ROOT)
+    make = ["make", "--assume-old=setup", "results", f"ARGS=--check {section}"]
+    done = subprocess.run(make, capture_output=True, text=True, check=False, cwd=ROOT)
     assert done.returncode == 0, f"run make results:\n{done.stdout}{done.stderr}"
 
 
