@@ -43,6 +43,7 @@ class Observed(msgspec.Struct, frozen=True):
     happened: tuple[str, ...] | None = None
     lost_writes: Harm | None = None
     hindrance: str | None = None
+    stale_reads: Harm | None = None
 
     @property
     def hindered(self) -> str:
@@ -60,8 +61,8 @@ def observed(result: Result) -> Observed:
     idle = result.verdict == "unknown" and all(word == "valid" for word in result.checks.values())
     too_few = "too few operations were acknowledged to reveal a violation" * idle
     unproven = result.void_reason or result.unproven or too_few
-    lost = result.harm.get("lost_writes")
-    return Observed(checks, unproven, result.not_applicable, result.happened, lost, result.hindrance)
+    lost, stale = result.harm.get("lost_writes"), result.harm.get("stale_reads")
+    return Observed(checks, unproven, result.not_applicable, result.happened, lost, result.hindrance, stale)
 
 
 def check_writable(path: Path, *inputs: Path) -> None:

@@ -33,7 +33,12 @@ SAMPLE = {
     ("broadcast", "broadcast"), ("kafka", "log"), ("indexed", "query"), ("vr", "queue"), ("mvcc", "snapshots"),
     ("swim", "membership"),
 }  # fmt: skip
-MISTAKES = {"setnx": "restarted-at-once", "idempotency": "key-not-reserved", "lockless": "set-without-compare"}
+MISTAKES = {
+    "setnx": "restarted-at-once",
+    "idempotency": "key-not-reserved",
+    "lockless": "set-without-compare",
+    "abd": "no-write-back",  # its trial has reads that only the repair answers
+}
 
 
 def _workloads() -> list[Any]:

@@ -109,6 +109,10 @@ class StoredRun:
         recorded = None if self.observed is None or self.happened is None else self.observed.lost_writes
         if recorded is not None and recorded.count >= harm.get("lost_writes", recorded).count:
             harm = total([harm | {"lost_writes": recorded}])  # the simulator may have known more than the history shows
+        stale = None if self.observed is None else self.observed.stale_reads
+        if stale is not None and stale.of < harm.get("stale_reads", stale).of:
+            # The run left out the reads that only its repair answered, which the history does not mark.
+            harm = total([harm | {"stale_reads": stale}])
         if self.observed is not None:
             harm = machine.without_unarrived(harm, bool(self.observed.hindered), by_name(self.observed.checks))
         return harm, claims.allowed_because(self.trial, self.family, harm, self.happened)
