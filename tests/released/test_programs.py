@@ -18,6 +18,7 @@ MARKS = {
     "v0_3_capacity_and_conditions.py": [pytest.mark.long],
     "v0_4_race_and_variants.py": [pytest.mark.long],
     "v0_5_own_server.py": [pytest.mark.live, pytest.mark.long],
+    "v0_6_sweep_of.py": [pytest.mark.long],
 }
 PROGRAMS = [pytest.param(path.name, marks=MARKS.get(path.name, [])) for path in sorted(HERE.glob("programs/v*.py"))]
 

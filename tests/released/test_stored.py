@@ -129,6 +129,13 @@ def test_a_sweep_keeps_its_stages_and_the_time_to_catch_up() -> None:
     assert (result.frame()["catch_up_s"] > 0).all()
 
 
+def test_a_sweep_keeps_its_bulk_input_and_the_range_of_an_outage() -> None:
+    result = SweepResult.load("0.6.0/bulk-sweep")
+    assert [len(row.result.spec.network.latency.samples) for row in result.rows] == [1500, 1500]
+    table = result.frame()
+    assert (table["unavailable_least_s"] < 0.12).all() and (table["unavailable_most_s"] > 0.12).all()
+
+
 def test_an_old_run_is_a_baseline() -> None:
     run = "run raft --duration 0.5 --rate 200 --seed 3 --fault 'crash leader at 200ms for 100ms'"
     assert "verdicts: no change" in output(f"{run} --baseline c21b84f/sim-run --force --tolerate p99_s=900%", 0, 3)
@@ -155,6 +162,7 @@ def test_an_old_run_is_a_baseline() -> None:
         pytest.param("0.3.0/across-study", "limiting condition", marks=pytest.mark.long),
         pytest.param("0.4.0/raced-sweep", "patient", marks=pytest.mark.long),
         pytest.param("0.5.0/staged-sweep", "crash follower", marks=pytest.mark.long),
+        pytest.param("0.6.0/bulk-sweep", "replayed from a log", marks=pytest.mark.long),
     ],
 )
 def test_a_report_is_drawn(folder: str, text: str) -> None:
