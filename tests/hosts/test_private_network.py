@@ -40,7 +40,8 @@ REPLICATED = [
     # Beside other tests, three cold JVMs on two cores do not sustain the load.
     pytest.param("apache-kafka", KAFKA, 8, marks=pytest.mark.alone),
     pytest.param("consul", {"raft_multiplier": 1}, 4),
-    pytest.param("redis-sentinel", {"down_after_s": 1, "failover_timeout_s": 4}, 6),
+    # The two Sentinels that are left may split their votes, and then try again after twice the failover timeout.
+    pytest.param("redis-sentinel", {"down_after_s": 1, "failover_timeout_s": 2}, 9),
     pytest.param("redis-cluster", {"cluster_node_timeout_s": 1, "one_shard": True}, 6),
     pytest.param("mongodb", MONGODB, 8),
     pytest.param("mongodb-sharded", MONGODB, 8),

@@ -34,5 +34,5 @@ def test_a_restarted_member_is_asked_again(name: str, monkeypatch: pytest.Monkey
     fault, param = "crash follower at 200ms for 100ms", {"election_timeout_s": 0.5}
     result = run_trial(name, clients=3, keys=4, rate=100, duration=5, fault=fault, param=param).result
     assert result.verdict == "valid"
-    assert [each.turn % 3 for each in routers] == [0, 1, 2]
+    assert [each.turn % 3 for each in routers] == [0, 1, 2], "each client is back at its own member in time"
     assert [sorted(each) for each in compared] == [["n1", "n2", "n3"]] * 4

@@ -39,6 +39,7 @@ def test_each_member_is_shut_down_in_turn_and_keeps_its_new_build(tmp_path: Path
     build(tmp_path, "old")
     build(tmp_path, "new")
     result, record = run(file, UPGRADE, "crash n1 at 2500ms for 100ms", nodes=2, duration=3)
+    assert result.trial == "complete", result.void_reason
     rolling, crash = result.faults
     assert (result.verdict, rolling.targets, rolling.note) == ("valid", ("n1", "n2"), "")
     assert said(record, "n1") == ["old starts", "old shuts down", "new starts", "new starts"]
