@@ -13,6 +13,7 @@ from ...errors import HarnessError, UsageError
 from ...faults.spec import LossyLink
 from ...faults.targets import zones_of
 from ...network.latency import loss_of
+from ...runtime.ray.machine.bootstrap import machine_id
 from ..processes import namespaces
 from ..processes.keepers import HERE, Keepers
 from ..processes.machines import CREATE_S, Machines
@@ -108,8 +109,8 @@ def _open(machines: Machines, run: SystemRun) -> None:
     machines.folders = {node: folder for node, (folder, _) in opened.items()}
     if plans:
         machines.of_all("relay", "connect", [address for _, address in opened.values()])
-    if machines.proxied:  # if the driver shares a machine with members, that spares a long search for its connections
-        machines.of_all("relay", "runs", "", os.getpid())
+    if machines.proxied:
+        machines.of_all("relay", "clients_run", machine_id(), os.getpid())
 
 
 def _plans(machines: Machines, run: SystemRun) -> dict[str, Plan]:

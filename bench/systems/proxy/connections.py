@@ -17,6 +17,7 @@ from itertools import count
 from threading import Event
 from typing import Any
 
+from ...runtime.ray.machine.bootstrap import machine_id
 from ...runtime.ray.machine.hostclock import monotonic_ns
 from ...runtime.ray.orders import Address
 from ..processes.ports import LOOPBACK, hold_ports
@@ -67,12 +68,20 @@ class ConnectionRelay(BaseRelay):
             self._listen(where, target)
 
     async def runs(self, name: str, pid: int | None) -> None:
-        """Note the process of a member, or under no name that of the clients. None: it is about to start."""
+        """Note the process of a member. None: it is about to start."""
         if pid is None:
             self._pids_known.clear()
         else:
             self._pids = {**self._pids, name: pid}
             self._pids_known.set()
+
+    async def clients_run(self, machine: str, pid: int) -> None:
+        """Note the clients' process, if it is on this machine. That spares a long search for its connections.
+
+        On any other machine that pid may belong to a member, whose traffic would then escape its delays and cuts.
+        """
+        if machine == machine_id():
+            await self.runs("", pid)
 
     # --- who listens -------------------------------------------------------------------------------------------------
 

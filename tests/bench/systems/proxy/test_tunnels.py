@@ -14,6 +14,7 @@ import uvloop
 from bench.network.latency import Constant
 from bench.network.spec import Network
 from bench.runtime.ray.links.interface import BUFFER_LIMIT
+from bench.runtime.ray.machine.bootstrap import machine_id
 from bench.runtime.ray.orders import LinkTrouble
 from bench.systems.processes.ports import LOOPBACK, free_ports
 from bench.systems.proxy.connections import ConnectionRelay
@@ -42,7 +43,7 @@ class Pair:
 
 
 @asynccontextmanager
-async def relays(delay: int = 0) -> AsyncIterator[Pair]:
+async def relays(delay: int = 0, clients_on: str = "another machine") -> AsyncIterator[Pair]:
     served: list[int] = []
 
     async def echo(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
@@ -59,6 +60,7 @@ async def relays(delay: int = 0) -> AsyncIterator[Pair]:
     for each in both:
         await each.connect(addresses)
         await each.assign("n2", [own])
+    await near.clients_run(clients_on, os.getpid())
     await near.runs("n1", os.getpid())
     targets = {front: own, other: strange}
     await near.front({(LOOPBACK, at): Target("n2", (LOOPBACK, to), patience_s=10) for at, to in targets.items()})
@@ -96,6 +98,18 @@ def test_each_direction_is_delayed_and_cut_by_the_relay_of_its_sender() -> None:
                 await asyncio.wait_for(reader.read(1), 0.2)
             await pair.far.impose({})
             assert await reader.read(1) == b"b"
+
+    run(test)
+
+
+@pytest.mark.parametrize(("here", "source"), [(True, ""), (False, "n1")])
+def test_the_pid_of_the_clients_counts_only_on_their_own_machine(here: bool, source: str) -> None:
+    async def test() -> None:
+        async with relays(clients_on=machine_id() if here else "another machine") as pair:
+            reader, writer = await asyncio.open_connection(LOOPBACK, pair.front)
+            writer.write(b"a")
+            await reader.read(1)
+            assert (await pair.near.report()).carried == {(source, "n2")}
 
     run(test)
 
