@@ -194,7 +194,10 @@ def _trend(trend: Trend, summary: Summary, stated: Stated) -> list[str]:
         same = all((each.before, each.after) == (first.before, first.after) for each in more)
         text = listed([_change(each, stated) for each in more]) if same else _changes(trend, more, stated)
         said.append(text + _doubt(more[0]))
-    said.append(", and ".join(_unchanged(trend, summary, [*changes, *more])))
+    if clauses := _unchanged(trend, summary, [*changes, *more]):
+        # The line leaves out the cells whose service stopped, and these clauses would be false of them.
+        partial = any(group not in trend.line for group in summary.effects.service)
+        said.append("where service continues, " * partial + ", and ".join(clauses))
     return [as_sentence(each) for each in said if each][:NAMED]
 
 

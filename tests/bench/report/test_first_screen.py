@@ -31,6 +31,13 @@ def printed(command: str, folder: Path, code: int = 0) -> str:
     return " ".join(result.output.split())
 
 
+def test_what_does_not_change_is_said_only_of_the_cells_that_serve(tmp_path: Path) -> None:
+    command = "sweep leaderless write_level=ONE,QUORUM,ALL --rate 100 --latency 1ms --duration 1.5 --show write_p50"
+    words = [*command.split(), "--fault", "crash n3 at 500ms", *SIMULATED.split(), "--out", str(tmp_path)]
+    said = " ".join(CliRunner().invoke(main, words).output.split())
+    assert "Where service continues, no outage was detected" in said, said
+
+
 def test_levels_under_crashes_are_a_table_of_what_is_served(tmp_path: Path) -> None:
     axes = {"write_level": ["ONE", "QUORUM", "ALL"], "fault": ["crash n3 at 500ms", "crash majority at 500ms"]}
     load = {"rate": 100, "latency": "1ms", "duration": 1.5, "param": {"read_level": "ONE"}}
