@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Sequence
+from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
@@ -22,15 +23,22 @@ if TYPE_CHECKING:
 Array = np.ndarray[Any, Any]
 SHADES = ("#f4f8fb", "#9cc6e0", "#2f7fb5", "#0b3a63")
 """From the best value to the worst. They get darker throughout, so that they keep their order in grey."""
+CELL = 5
+"""Two metrics stand side by side only if that leaves each cell room for so many characters."""
 
 
 def draw_heat(plot: Plot, look: Look) -> Figure:
     """Draw a plot of the kind ``heat``."""
     rows, columns = plot.values(plot.by[0]), plot.values(plot.x)
-    beside = len(columns) <= look.width
+    names = [layout.wrapped(plot.name(plot.by[0], each), 22) for each in rows]
+    # The rows' names and the label of their axis take their width from the cells.
+    margin = look.inches(4 + max(len(line) for name in names for line in name.split("\n")))
+    beside = look.inches(CELL * len(columns)) <= look.width / 2 - margin
     figure, places = layout.places_of(plot, len(plot.y), look, 0.75 + 0.3 * max(3, len(rows)) ** 0.9, beside=beside)
     drawn: list[marks.Mark] = []
-    for place in places:
+    across = len({each.axes.get_position().x0 for each in places})
+    width = (look.width - margin * (across if len(plot.panels()) == 1 else 1)) / across
+    for place in (replace(each, width=min(each.width, width)) for each in places):
         metric = plot.y[place.metric]
         unit = layout.unit_of(metric, plot.groups, Side())
         drawn += _draw_table(place, plot, metric, unit, look)
@@ -39,7 +47,6 @@ def draw_heat(plot: Plot, look: Look) -> Figure:
         place.axes.set_title("\n".join(layout.wrapped(each, room) for each in titles if each), fontsize=look.font)
         middles = [at + 0.5 for at in range(len(columns))]
         layout.name_ticks(place, middles, [plot.name(plot.x, each) for each in columns], look)
-        names = [layout.wrapped(plot.name(plot.by[0], each), 22) for each in rows]
         place.axes.set_yticks(np.arange(len(rows)) + 0.5, names, rotation=0)
         place.axes.tick_params(length=0, labelbottom=True if len(columns) <= 8 else place.lowest)
         layout.label_x(place, plot.x_side.label or plot.title(plot.x), look)

@@ -45,7 +45,11 @@ class Look:
 
     def characters(self, inches: float) -> int:
         """About how many characters fit into a length."""
-        return max(4, int(inches * 72 / (0.56 * self.font)))
+        return max(4, int(inches / self.inches(1)))
+
+    def inches(self, characters: int) -> float:
+        """About how long a text of so many characters is."""
+        return characters * 0.56 * self.font / 72
 
 
 def unit_of(metric: Measure, groups: Sequence[Group], side: Side) -> Unit:

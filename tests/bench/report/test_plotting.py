@@ -133,6 +133,17 @@ def test_a_heat_map_marks_harmful_invalid_and_skipped_cells() -> None:
     assert legend(figure) == ["violation", "harm", "skipped"]
 
 
+def test_the_texts_of_a_heat_map_do_not_overlap_beside_long_names() -> None:
+    result = grid(way=["one-fenced", "replica-with-a-recheck"], trouble=["pauses", "restarts", "outages", "stalls"])
+    figure = bench.plot(result, y=["p99", "throughput"], kind="heat", x="trouble", by="way", width=5.4)
+    figure.draw_without_rendering()
+    assert len(figure.axes) == 2
+    for axes in figure.axes:
+        for texts in (axes.texts, axes.get_xticklabels()):
+            boxes = [text.get_window_extent() for text in texts]
+            assert boxes and not any(one.overlaps(other) for one, other in itertools.combinations(boxes, 2))
+
+
 def test_a_cdf_ends_below_all_requests_if_some_were_not_answered() -> None:
     figure = bench.plot(grid(protocol=["raft"]), by="operation")
     reads, writes = (line.get_xydata()[-1] for line in figure.axes[0].lines)
