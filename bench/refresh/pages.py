@@ -26,10 +26,12 @@ INCLUDES = (
 SKIPPED = ("runs", "build", "dist", "results", "node_modules", "venv")
 MOST_ROWS = 12
 """A longer table of a plot's numbers is linked instead of included."""
-CONDITIONS = re.compile(r"\btrials? (\([^)]*\) )?ran\b")
+CONDITIONS = re.compile(r"\btrials? (\([^)]*\) )?ran\b|^Medians over trials")
 """In an answer, the paragraphs from the first one with these words on describe the trials and the table."""
 FOLD = '<details markdown="1">\n<summary>Conditions, notes on the table, and the full command</summary>'
 Columns = Sequence[str] | Mapping[str, str]
+RECOMMENDED = "recommended"
+"""Instead of a list of rows, this selects those that the table marks."""
 
 
 class Includes:
@@ -41,22 +43,19 @@ class Includes:
 
     def result(self, name: str, shows: str, columns: Columns = (), rows: Sequence[str] = ()) -> str:
         """The sweep's answer, its table and its first plot, which ``shows`` describes for those who cannot see it."""
-        # The table tells the settings apart better than a list of those that did harm.
-        answer = re.sub(r" Affected: .*", "", self.answer(name))
+        answer, conditions = self._paragraphs(name)
         table, _, source = self.table(name, columns, rows).rpartition("\n\n")
-        return f"{answer}\n\n{table}\n\n![{shows}]({self._link(self._folder(name) / 'plot-1.png')})\n\n{source}"
+        ending = [FOLD, *conditions, source, "</details>"] if conditions else [source]
+        return "\n\n".join([*answer, table, self._picture(name, shows), *ending])
 
     def folded(self, name: str, shows: str | None = None, columns: Columns = ()) -> str:
-        """The same, with its conditions and its command folded away. Without ``shows``, only the table stays open."""
-        paragraphs = re.sub(r" Affected: .*", "", self.answer(name)).split("\n\n")
-        found = (at for at, text in enumerate(paragraphs) if CONDITIONS.search(text))
-        first = next(found, len(paragraphs))
+        """The same with the plot first, and its command always folded. Without ``shows``, only the table stays open."""
+        answer, conditions = self._paragraphs(name)
         table, _, source = self.table(name, columns).partition("\n\n")
         if shows is None:
-            shown, hidden = [table], [*paragraphs, source]
+            shown, hidden = [table], [*answer, *conditions, source]
         else:
-            picture = f"![{shows}]({self._link(self._folder(name) / 'plot-1.png')})"
-            shown, hidden = [*paragraphs[:first], picture, table], [*paragraphs[first:], source]
+            shown, hidden = [*answer, self._picture(name, shows), table], [*conditions, source]
         return "\n\n".join([*shown, FOLD, *hidden, "</details>"])
 
     def glance(self, name: str, shows: str | None = None) -> str:
@@ -130,7 +129,10 @@ class Includes:
         body = [[text.replace("\\|", "|") for text in row] for row in body]
         head = [text.replace("\\|", "|") for text in head]
         labels = [row[0].strip("*").removesuffix(" (current)") for row in body]
-        body = [body[_place("row", label, labels)] for label in rows] or body
+        if rows == RECOMMENDED:
+            body = [row for row in body if row[0].startswith("**")]
+        elif rows:
+            body = [body[_place("row", label, labels)] for label in rows]
         bare = [re.sub(r" \((simulated|extrapolated|computed|measured)\)$", "", text) for text in head]
         places = [0, *(_place("column", each, bare) for each in columns)] if columns else list(range(len(head)))
         titles = [head[0], *columns.values()] if isinstance(columns, Mapping) else [head[at] for at in places]
@@ -200,6 +202,16 @@ class Includes:
 
     def _link(self, path: Path) -> str:
         return Path(os.path.relpath(path, self.page.parent)).as_posix()
+
+    def _paragraphs(self, name: str) -> tuple[list[str], list[str]]:
+        """The paragraphs of the answer itself, and those that describe its trials and its table."""
+        # The table tells the settings apart better than a list of those that did harm.
+        paragraphs = re.sub(r" Affected: .*", "", self.answer(name)).split("\n\n")
+        first = next((at for at, text in enumerate(paragraphs) if CONDITIONS.search(text)), len(paragraphs))
+        return paragraphs[:first], paragraphs[first:]
+
+    def _picture(self, name: str, shows: str) -> str:
+        return f"![{shows}]({self._link(self._folder(name) / 'plot-1.png')})"
 
     def _rows(self, name: str) -> str:
         return self._read(name, "table.md").partition("\n\n")[0]

@@ -351,6 +351,10 @@ def test_a_page_can_fold_the_conditions_of_a_result_away() -> None:
     assert hidden.startswith("\n\n9 live trials (3 per cell) ran here.\n\nMedians.\n\n")
     assert "bench sweep toy.py" in hidden and hidden.endswith("</details>")
     assert includes.folded("toy").startswith("| kind |")
+    marked = includes.table("toy", rows="recommended")
+    assert "| **a** |" in marked and "| b" not in marked
+    shown, _, hidden = includes.result("toy", "Cost").partition(pages.FOLD)
+    assert shown.startswith("Take a.\n\nNot settled.\n\n| kind |") and "Medians." in hidden
 
 
 def test_pages_include_a_whole_result_and_a_decision_table() -> None:
