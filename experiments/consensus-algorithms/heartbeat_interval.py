@@ -58,7 +58,7 @@ sweep = Sweep(
     shares=("needless",),
     titles={
         "needless": "trials with a needless election",
-        "messages_per_s": "rate of server messages",
+        "messages_per_s": "number of server messages per second",
         "recovered_s": "time from the crash to the next commit",
     },
     axes={

@@ -54,7 +54,7 @@ sweep = Sweep(
     choose=("order",),
     want="highest updates",
     show=("longest_s",),
-    titles={"updates": "rate of updates", "longest_s": "longest wait for a grant"},
+    titles={"updates": "number of updates per second", "longest_s": "longest wait for a grant"},
     axes={
         "order": "With sorted, all clients acquire the two locks in the same order. With own-first, each begins with "
         "the lock of the key that it updates, which can deadlock; backoff does the same but releases the first lock "

@@ -168,9 +168,9 @@ sweep = Sweep(
     want="allow double_holds, of_allowed_share <= 100%, then free_s",
     show=("double_a_day",),
     titles={
-        "of_allowed_share": "double holds / allowed",
+        "of_allowed_share": "share of the allowed double holds",
         "free_s": "wait for a dead holder",
-        "double_a_day": "double holds per day",
+        "double_a_day": "number of double holds per day",
     },
     axes={
         "pauses": "Lengths of the holder's pauses, as a distribution such as exponential(1s) with its mean, or "
