@@ -80,7 +80,9 @@ def promises_less(leader: str, rival: str, loss: str) -> str:
 def allowance(found: Risk) -> str:
     """What a setting allows, or else which model it does not promise, beginning with a verb."""
     if not found.harms:
-        return f"need not satisfy {listed([repr(each) for each in found.models])}"
+        # A model's name says enough where a list of its properties follows it.
+        names = [each.partition(":")[0] if "," in each else each for each in found.models]
+        return f"need not satisfy {listed([repr(each) for each in names])}"
     reason = next(iter(found.harms.values()))
     first = listed([axis_title(name) for name, why in found.harms.items() if why == reason])
     rest = [axis_title(name) for name, why in found.harms.items() if why != reason]

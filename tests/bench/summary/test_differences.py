@@ -12,6 +12,8 @@ from scipy import stats
 from bench.faults.spec import FaultRecord
 from bench.metrics.catalog import CATCH_UP
 from bench.report.conclusions import answer
+from bench.report.wording import allowance
+from bench.results.decision import Risk
 from bench.stats.significance import paired_p_value
 from bench.stats.spread import ALIKE, shared_spread
 from bench.summary import summarize
@@ -93,6 +95,11 @@ def test_fewer_properties_and_harm_without_a_fault_promise_less(
     for order in ((weak, strong), (strong, weak)):
         winner = summarize(two_settings(protocol, name, dict.fromkeys(order, 0.01), harm)).decisions[0].winner
         assert winner is not None and winner.point == {name: strong}
+
+
+def test_a_model_is_named_without_its_list_of_properties() -> None:
+    risk = Risk(setting={}, rival={}, harms={}, models=("virtual-synchrony:view-order,initial-view", "effects:order"))
+    assert allowance(risk) == "need not satisfy 'virtual-synchrony' and 'effects:order'"
 
 
 def test_a_goal_of_no_harm_is_missed_with_a_named_harm() -> None:
