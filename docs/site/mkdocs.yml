@@ -15,6 +15,7 @@ extra_css: [docs/site/site.css]
 markdown_extensions:
   - tables
   - md_in_html
+  - pymdownx.escapeall  # published answers escape "<", as GitHub allows
   - pymdownx.superfences
   - pymdownx.highlight
   - toc:

@@ -51,6 +51,7 @@ def test_the_site_is_searched_without_a_network(tmp_path: Path) -> None:
     if chromium() is None:
         pytest.skip("Chromium is not installed")
     assert site.build(ROOT, tmp_path) == 0
+    assert "\\&lt;" not in (tmp_path / "docs" / "tradeoffs.html").read_text()
     with browsing() as running:
         page = running.page()
         page.look()
