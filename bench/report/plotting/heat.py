@@ -31,23 +31,25 @@ def draw_heat(plot: Plot, look: Look) -> Figure:
     """Draw a plot of the kind ``heat``."""
     rows, columns = plot.values(plot.by[0]), plot.values(plot.x)
     names = [layout.wrapped(plot.name(plot.by[0], each), 22) for each in rows]
+    shown = [_rows_of(plot, metric) for metric in plot.y]
     # The rows' names and the label of their axis take their width from the cells.
     margin = look.inches(4 + max(len(line) for name in names for line in name.split("\n")))
     beside = look.inches(CELL * len(columns)) <= look.width / 2 - margin
-    figure, places = layout.places_of(plot, len(plot.y), look, 0.75 + 0.3 * max(3, len(rows)) ** 0.9, beside=beside)
+    height = 0.75 + 0.3 * max(3, *map(len, shown)) ** 0.9
+    figure, places = layout.places_of(plot, len(plot.y), look, height, beside=beside)
     drawn: list[marks.Mark] = []
     across = len({each.axes.get_position().x0 for each in places})
     width = (look.width - margin * (across if len(plot.panels()) == 1 else 1)) / across
     for place in (replace(each, width=min(each.width, width)) for each in places):
-        metric = plot.y[place.metric]
+        metric, own_rows = plot.y[place.metric], shown[place.metric]
         unit = layout.unit_of(metric, plot.groups, Side())
-        drawn += _draw_table(place, plot, metric, unit, look)
+        drawn += _draw_table(place, plot, own_rows, unit, look)
         titles = [plot.panel_title(place.groups[0]), unit.label(metric.title)]
         room = look.characters(place.width)
         place.axes.set_title("\n".join(layout.wrapped(each, room) for each in titles if each), fontsize=look.font)
         middles = [at + 0.5 for at in range(len(columns))]
         layout.name_ticks(place, middles, [plot.name(plot.x, each) for each in columns], look)
-        place.axes.set_yticks(np.arange(len(rows)) + 0.5, names, rotation=0)
+        place.axes.set_yticks(np.arange(len(own_rows)) + 0.5, [names[rows.index(row)] for row in own_rows], rotation=0)
         place.axes.tick_params(length=0, labelbottom=True if len(columns) <= 8 else place.lowest)
         layout.label_x(place, plot.x_side.label or plot.title(plot.x), look)
         layout.label_y(place, plot.y_side(place.metric).label or plot.title(plot.by[0]), look)
@@ -57,9 +59,17 @@ def draw_heat(plot: Plot, look: Look) -> Figure:
     return figure
 
 
-def _draw_table(place: Place, plot: Plot, metric: Measure, unit: Unit, look: Look) -> list[marks.Mark]:
+def _rows_of(plot: Plot, metric: Measure) -> list[Any]:
+    """The rows of a metric's map, without those that only have other metrics. Their marks show in those maps."""
+    axis = plot.by[0]
+    own = [group.point[axis] for group in plot.groups if group.estimate(metric)]
+    measured = [group.point[axis] for group in plot.groups if any(map(group.estimate, plot.y))]
+    return [row for row in plot.values(axis) if row in own or row not in measured or not own]
+
+
+def _draw_table(place: Place, plot: Plot, rows: Sequence[Any], unit: Unit, look: Look) -> list[marks.Mark]:
     """Draw one panel, with the first value of each axis at the bottom left, and return the marks in it."""
-    rows, columns = plot.values(plot.by[0]), plot.values(plot.x)
+    metric, columns = plot.y[place.metric], plot.values(plot.x)
 
     def spot(point: Any) -> tuple[int, int]:
         return rows.index(point[plot.by[0]]), columns.index(point[plot.x])
@@ -75,11 +85,13 @@ def _draw_table(place: Place, plot: Plot, metric: Measure, unit: Unit, look: Loo
     size = (look.font - 1) * min(1.0, room / max(1, *map(len, texts.flat)))
     _paint(place.axes, shades, texts, size, look)
     place.axes.invert_yaxis()
-    flags = [(spot(group.point), flag) for group in place.groups for flag in marks.flags_of(group, metric)]
+    flags = [(group.point, flag) for group in place.groups for flag in marks.flags_of(group, metric)]
     shared = {axis: place.groups[0].point[axis] for axis in plot.panel_axes}
     here = [point for point in plot.skipped if all(point.get(axis, value) == value for axis, value in shared.items())]
-    flags += [(spot(point), marks.SKIPPED) for point in here]
-    for (row, column), flag in flags:
+    flags += [(point, marks.SKIPPED) for point in here]
+    flags = [(point, flag) for point, flag in flags if point[plot.by[0]] in rows]
+    for point, flag in flags:
+        row, column = spot(point)
         x, y = (0.5, 0.5) if np.isnan(shades[row, column]) else (0.86, 0.78)
         marks.draw(place.axes, column + x, row + y, flag, look)
     return [flag for _, flag in flags]

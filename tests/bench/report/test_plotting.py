@@ -133,6 +133,14 @@ def test_a_heat_map_marks_harmful_invalid_and_skipped_cells() -> None:
     assert legend(figure) == ["violation", "harm", "skipped"]
 
 
+def test_a_heat_map_leaves_out_a_row_that_only_has_another_metric() -> None:
+    cells = [({"r": 1, "w": w}, cell(p99=None, verdict="invalid")) for w in (1, 2)]
+    cells += [({"r": 2, "w": w}, cell()) for w in (1, 2)]
+    p99, throughput = bench.plot(swept(cells), y=["p99", "throughput"], kind="heat", x="w", by="r").axes
+    assert ([text.get_text() for text in p99.get_yticklabels()], len(p99.lines)) == (["2"], 0)
+    assert ([text.get_text() for text in throughput.get_yticklabels()], len(throughput.lines)) == (["1", "2"], 2)
+
+
 def test_the_texts_of_a_heat_map_do_not_overlap_beside_long_names() -> None:
     result = grid(way=["one-fenced", "replica-with-a-recheck"], trouble=["pauses", "restarts", "outages", "stalls"])
     figure = bench.plot(result, y=["p99", "throughput"], kind="heat", x="trouble", by="way", width=5.4)
