@@ -1,4 +1,8 @@
-"""Writes a file whole or not at all: a reader, a kill or a full disk never meets half of it."""
+"""Writes a file whole or not at all: a reader, a kill or a full disk never meets half of it.
+
+A power loss can empty a new file, but not one that replaces another. XFS stores a rename before the data of the file,
+so a replacement is synced first. A new file is not, because a sweep writes one for every few trials.
+"""
 
 from __future__ import annotations
 
@@ -21,6 +25,26 @@ def write_file(path: Path, content: bytes | str, *, errors: str = "strict", foll
     data = content.encode(errors=errors) if isinstance(content, str) else content
     with replacing(path, follow_links=follow_links) as file:
         file.write(data)
+
+
+def sync(*files: Path) -> None:
+    """Make these files and their names survive a power loss. Call it before deleting what they take the place of."""
+    for path in (*files, *dict.fromkeys(file.parent for file in files)):
+        _fsync(path)
+
+
+def _fsync(path: Path) -> None:
+    try:
+        descriptor = os.open(path, os.O_RDONLY)
+    except PermissionError:  # a file or folder that may be written but not read
+        return
+    try:
+        os.fsync(descriptor)
+    except OSError as error:
+        if error.errno not in (errno.EINVAL, errno.ENOSYS, errno.ENOTSUP):  # some file systems cannot sync
+            raise
+    finally:
+        os.close(descriptor)
 
 
 @contextmanager
@@ -49,6 +73,8 @@ def replacing(path: Path, *, follow_links: bool = True) -> Iterator[BinaryIO]:
             with beside.open("wb") as file:
                 _inherit(target, file)
                 yield file
+            if _is_plain(target):
+                _fsync(beside)
             _move(beside, target)
         finally:
             beside.unlink(missing_ok=True)

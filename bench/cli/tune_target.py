@@ -13,7 +13,6 @@ from .. import plugins
 from ..bundle import families
 from ..errors import UsageError, unknown_name
 from ..tune import Study, StudyResult, TuneOptions
-from ..tune.outcome import FILE
 from ..tune.runtimes import RUNTIMES
 from ..tune.scripts import load
 from ..tune.study import Sampler
@@ -63,8 +62,7 @@ def of_protocols(
     if trial_options.get("torture"):
         raise UsageError("--torture draws the parameters at random, so they cannot be tuned: use --nemesis for faults")
     runtime, sampler = options.runtime, options.sampler
-    if options.out is not None and (options.out / FILE).is_file():
-        before = StudyResult.load(options.out)
+    if (before := StudyResult.begun_in(options.out)) is not None:
         runtime, sampler = runtime or before.runtime, sampler or before.sampler
     if runtime and runtime not in RUNTIMES:
         raise unknown_name("runtime", runtime, RUNTIMES)

@@ -17,7 +17,7 @@ import msgspec
 import xxhash
 
 from .. import limits
-from ..atomic import write_file
+from ..atomic import sync, write_file
 from ..trial import Result, Trial
 from ..trial.bulk import LEAST_BYTES, Shared, with_bulk_changed, with_inputs_changed
 from . import mirror
@@ -72,6 +72,7 @@ class BulkFiles:
             except Lost as lost:
                 self.folder.mkdir(exist_ok=True)
                 write_file(lost.file, gzip.compress(piece, compresslevel=1, mtime=0), follow_links=False)
+                sync(lost.file)  # all trials that refer to it would be lost with it
                 mirror.push_files([lost.file])
             self._stored.add(name)
         return name

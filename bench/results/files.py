@@ -20,6 +20,50 @@ STORED = (
     "evidence/*/*", "logs/*.log", "figures/own-*", "bulk/*.gz", "*/bulk/*.gz",
 )  # fmt: skip
 """Patterns of the files that hold a run. Pages, tables and plots can be written again, so they are not among them."""
+WRITTEN = {
+    "sweep.json": ("report.html", "trials.csv", "conclusion.json", "figures"),
+    "study.json": ("report.html", "trials.csv", "trials.jsonl", "live.json", "live"),
+    "answer.json": ("report.html", "plot.svg", "plot.png"),
+}
+"""What each kind of run would overwrite in its ``--out``, by its description. Its other files have unique names."""
+
+
+def check_ours(folder: Path | None, description: str) -> None:
+    """Raise :class:`UsageError` if a run with this description would overwrite files that no such run has written."""
+    if folder is None or os.path.isfile(folder / description):
+        return
+    if described := mirror.present(folder, DESCRIPTIONS):
+        if description in described:  # another driver has just begun at the same URI
+            return
+        raise UsageError(f"{mirror.shown(folder)} holds another run: give another folder with --out")
+    if description in mirror.DESCRIPTIONS and any(folder.glob("trials/part-*.parquet")):
+        return  # only its description is missing
+    if taken := mirror.present(folder, WRITTEN[description]):
+        raise UsageError(
+            f"{mirror.shown(folder)} has no {description}, so it is not the folder of an earlier run, and this run "
+            f"would overwrite its {', '.join(taken)}: give another folder with --out"
+        )
+
+
+def has_content(file: Path) -> bool:
+    """Whether a file exists and holds anything. A power loss or a killed upload may leave it empty, or full of NULs."""
+    if not os.path.isfile(file):
+        return os.path.exists(file)
+    try:
+        with file.open("rb") as opened:
+            return any(opened.read(4096))
+    except OSError:
+        return True  # its reader reports the error
+
+
+def without_description(folder: Path, description: str) -> UsageError:
+    """The error for reading a folder whose ``sweep.json`` or ``study.json`` is missing or empty."""
+    if os.path.isfile(folder / description):
+        return UsageError(
+            f"{mirror.shown(folder / description)} is empty, as after a power loss: run the same command with "
+            f"--out {mirror.shown(folder)}, which writes it again and reuses the stored trials"
+        )
+    return UsageError(f"{folder} is not the folder of a {Path(description).stem}: it has no {description}")
 
 
 def check_not_stored(target: Path, *inputs: Path) -> None:

@@ -6,6 +6,7 @@ folder at the URI that the local one could have been, too. The functions here do
 
 from __future__ import annotations
 
+import os
 import posixpath
 import secrets
 import tempfile
@@ -14,6 +15,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from pathlib import Path, PurePosixPath
 
+from ..atomic import sync, write_file
 from ..errors import HarnessError, UsageError
 from ..uris import is_uri, login_of, redacted
 
@@ -22,8 +24,8 @@ EVIDENCE = "evidence"
 """The folder with the large files of single trials. They are downloaded only when :func:`fetch` asks for them."""
 TRANSFERS = 8
 """Files that are copied or deleted at once. Each takes several round trips to an object store."""
-_RENAMING = ("local", "hdfs")
-"""File systems on which a file is visible while it is written. An object store shows it only when it is complete."""
+_RENAMING = ("hdfs",)
+"""Remote file systems that show a file while it is written. An object store shows it only when it is complete."""
 
 
 class Mirror:
@@ -49,6 +51,8 @@ class Mirror:
                 "give a local folder, or a URI that pyarrow.fs accepts, such as s3://BUCKET/NAME"
             ) from None
         self._root = root.rstrip("/")
+        self._on_disk = self._remote.type_name == "local" or uri.lower().startswith(("fsspec+file:", "fsspec+local:"))
+        self._unsynced: set[str] = set()
         self._temporary = tempfile.TemporaryDirectory(prefix="quorumbench-", ignore_cleanup_errors=True)
         self.folder = Path(self._temporary.name, PurePosixPath(self._root).name.strip(".") or "run")
         self.folder.mkdir()
@@ -96,6 +100,20 @@ class Mirror:
         names = {name for name in sizes if not name.startswith("../") and not name.endswith(".tmp")}
         self.deferred = {name: sizes[name] for name in names if name.startswith(f"{EVIDENCE}/")}
         return names - self.deferred.keys()
+
+    def present(self, names: Sequence[str]) -> list[str]:
+        """Those of the names that are files or folders at the URI, whether or not it holds a run.
+
+        Raises:
+            UsageError: the URI cannot be read.
+        """
+        from pyarrow.fs import FileType
+
+        try:
+            found = self._remote.get_file_info([f"{self._root}/{name}" for name in names])
+        except OSError as error:
+            raise UsageError(f"{self.uri} cannot be read: {self._reason(error)}") from None
+        return [name for name, each in zip(names, found, strict=True) if each.type != FileType.NotFound]
 
     def deferred_in(self, folder: Path) -> list[str]:
         """The files within a folder of the local copy that are only at the URI."""
@@ -147,6 +165,8 @@ class Mirror:
     def _send(self, written: dict[str, tuple[int, int, int]], removed: set[str]) -> None:
         try:
             _each(self._upload, written)
+            if self._on_disk:
+                self._sync_before_deleting(written, removed)
             _each(self._delete, removed)
         except OSError as error:
             raise HarnessError(f"{self.uri} could not be written to: {self._reason(error)}") from None
@@ -156,6 +176,14 @@ class Mirror:
         for name in removed:
             self._sent.pop(name, None)
 
+    def _sync_before_deleting(self, written: Iterable[str], removed: set[str]) -> None:
+        """A merged part arrives in one push, and the parts that it replaces go in the next."""
+        self._unsynced |= {name for name in written if not name.startswith(f"{EVIDENCE}/")}
+        if removed:
+            files = (Path(self._root, name) for name in self._unsynced - removed)
+            sync(*filter(Path.exists, files))  # another driver may have merged some
+            self._unsynced.clear()
+
     def _download(self, name: str) -> None:
         with self._remote.open_input_stream(f"{self._root}/{name}", compression=None) as source:
             (self.folder / name).parent.mkdir(parents=True, exist_ok=True)
@@ -164,6 +192,10 @@ class Mirror:
     def _upload(self, name: str) -> None:
         content = (self.folder / name).read_bytes()
         target = written = f"{self._root}/{name}"
+        if self._on_disk:
+            Path(target).parent.mkdir(parents=True, exist_ok=True)
+            write_file(Path(target), content, follow_links=False)
+            return
         if self._remote.type_name in _RENAMING:
             self._remote.create_dir(posixpath.dirname(target))
             written = f"{target}.{secrets.token_hex(4)}.tmp"
@@ -226,6 +258,18 @@ def fetched(place: str | Path) -> Path:
 def is_mirrored(path: Path) -> bool:
     """Whether the path is in the local copy of a URI."""
     return _of(path) is not None
+
+
+def present(folder: Path, names: Sequence[str]) -> list[str]:
+    """Those of the names that a run's folder holds, here or at its URI. An empty folder on this machine is left out.
+
+    Raises:
+        UsageError: its URI cannot be read.
+    """
+    if (mirror := _of(folder)) and folder == mirror.folder:
+        return mirror.present(names)
+    found = [name for name in names if os.path.lexists(folder / name)]
+    return [name for name in found if not (folder / name).is_dir() or any((folder / name).glob("*"))]
 
 
 def check_writable(path: Path) -> None:

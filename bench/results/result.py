@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any
 import msgspec
 
 from .. import display
-from ..errors import EXIT_HARNESS, EXIT_UNKNOWN, UsageError, unknown_name, worst_exit
+from ..errors import EXIT_HARNESS, EXIT_UNKNOWN, unknown_name, worst_exit
 from ..metrics.catalog import LATENCY_COLUMNS, OPTIONAL, unserved_column
 from ..metrics.sustained import overloaded
 from ..trial import Result
@@ -25,6 +25,7 @@ from .decision import Ruling
 from .figure import LATENCIES as LATENCIES
 from .figure import figure_of
 from .figure import more_is_better as more_is_better
+from .files import without_description
 from .grid import frozen, listed
 from .keys import row_with
 from .mirror import fetched, shown
@@ -79,7 +80,7 @@ class SweepResult:
         files = RunFolder(folder)
         description = files.description()
         if description is None:
-            raise UsageError(f"{folder} is not the folder of a sweep: it has no sweep.json")
+            raise without_description(folder, "sweep.json")
         every = files.rows()
         outdated = set(description.outdated)
         current = [row for row in every if row.code_version == description.code_version and row.key not in outdated]

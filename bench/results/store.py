@@ -16,7 +16,7 @@ from typing import Any
 import msgspec
 
 from .. import limits
-from ..atomic import replacing, write_file
+from ..atomic import replacing, sync, write_file
 from ..errors import UsageError
 from ..history.parquet import read_table
 from ..history.readers.text import json_text
@@ -32,7 +32,7 @@ from .columns import extra as extra
 from .columns import flat as flat
 from .columns import metrics as metrics
 from .columns import schema_of
-from .files import damage, report_damage, warn_once
+from .files import damage, has_content, report_damage, warn_once
 from .grid import Point, frozen
 from .lock import alone as alone
 
@@ -238,13 +238,13 @@ class RunFolder:
         self.write_json("sweep.json", description)
 
     def description(self) -> Description | None:
-        """What ``sweep.json`` says; None without one.
+        """What ``sweep.json`` says; None without one, or if a power loss has emptied it.
 
         Raises:
             UsageError: it is there and cannot be read.
         """
         file = self.path / "sweep.json"
-        if not file.exists():
+        if not has_content(file):
             return None
         try:
             found = msgspec.json.decode(json_text(file), type=Description)
@@ -342,8 +342,10 @@ class RunFolder:
             return
         # parts of an earlier version may lack columns
         merged = pa.concat_tables(tables.values(), promote_options="default")
-        if any(current):
-            self._write(merged if all(current) else merged.filter(pa.array(current)))
+        written = self._write(merged if all(current) else merged.filter(pa.array(current))) if any(current) else []
+        # A dropped row is replaced by one in a later part, which may not have reached the disk either.
+        later = {latest[key][0] for key in merged.column("key").to_pylist() if key in latest} - tables.keys()
+        sync(*written, *sorted(later))
         for file in tables:
             file.unlink()
         mirror.push_files(list(tables))

@@ -14,6 +14,7 @@ from ..execution.runner import estimate_live_s
 from ..execution.worker import ENTRY, THEN, run_one
 from ..faults.notation import tag_of
 from ..provenance import ROOT
+from ..results.files import check_ours
 from ..results.grid import Cell, Point
 from ..results.mirror import shown
 from ..results.store import RunFolder
@@ -80,9 +81,10 @@ def check_cells(cells: Sequence[Cell], entry: str, refused: list[tuple[Point, Re
 
 
 def check_resumed(folder: Path | None, name: str, fixed: str) -> None:
-    """Raise :class:`UsageError` if the folder holds this sweep with other options, whose trials would share cells."""
+    """Raise :class:`UsageError` if the folder is not ours, or has trials with other options that would share cells."""
     if folder is None:
         return
+    check_ours(folder, "sweep.json")
     before = RunFolder(folder).description()
     if before is not None and before.name == name and before.fixed != fixed:
         raise UsageError(

@@ -68,6 +68,7 @@ class Tuning:
         self.script = script
         self.began = time.monotonic() if options.began is None else options.began
         self._progress = progress
+        self.header: StudyResult
 
     def run(self) -> StudyResult:
         """Search, measure again, conclude. What finishes is kept, also when interrupted.
@@ -94,6 +95,8 @@ class Tuning:
             remark=self.progress.note,
             sitting=len(self.header.sittings),
         )
+        self.header = msgspec.structs.replace(self.header, version=measuring.identity)
+        self._save(self.header)  # a study that is killed has no later chance to say which trials are its own
         if log.kept:
             self.progress.note(f"resuming {log.folder}: {were(len(log.kept), 'trial')} already run")
         try:
@@ -106,7 +109,7 @@ class Tuning:
         return result
 
     def _open(self) -> None:
-        before = StudyResult.load(self.folder) if (self.folder / FILE).is_file() else None
+        before = StudyResult.begun_in(self.folder)
         study = self.study
         self.header = StudyResult(
             name=study.name,
@@ -252,7 +255,6 @@ class Tuning:
         kept = measuring.log.of_version(measuring.identity)
         result = msgspec.structs.replace(
             result,
-            version=measuring.identity,
             trials=len(kept),
             violations=sum(each.unsafe for each in kept),
             stuck=sum(each.stuck for each in kept),

@@ -167,7 +167,11 @@ class Log:
         }
 
     def of_version(self, version: str) -> list[Measurement]:
-        """The measurements that one version of the code made."""
+        """The measurements that one version of the code made; without a version, those of the latest one.
+
+        Up to release 0.6.0, a study that was killed had not stored its version.
+        """
+        version = version or next((each.version for each in reversed(self.kept.values())), "")
         return [each for each in self.kept.values() if each.version == version]
 
     def export(self) -> None:

@@ -17,6 +17,7 @@ from ..durations.settings import echo, given, read_lines
 from ..errors import UsageError, unknown_name
 from ..network.chosen import EVEN
 from ..platforms import require_linux
+from ..results.files import check_ours
 from ..results.grid import frozen, override
 from ..results.grid import resolve as distinct
 from ..results.mirror import shown
@@ -251,11 +252,11 @@ def begun(study: Study, options: TuneOptions) -> StudyResult | None:
     """What the folder holds, where a study was begun in it.
 
     Raises:
-        UsageError: it was another one.
+        UsageError: it was another one, or the folder has files of the user's that a study would overwrite.
     """
-    if options.out is None or not (options.out / FILE).is_file():
+    check_ours(options.out, FILE)
+    if (before := StudyResult.begun_in(options.out)) is None:
         return None
-    before = StudyResult.load(options.out)
     if before.name != study.name:
         raise UsageError(f"{_place(options)} holds the study {before.name}: give another folder with --out")
     # Up to release 0.4.0, the command named a Family object, where it now names its file.

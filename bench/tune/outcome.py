@@ -14,6 +14,7 @@ from ..errors import UsageError
 from ..history.readers.text import json_text
 from ..report.wording import MARKS
 from ..results.decision import Judgement
+from ..results.files import has_content, without_description
 from ..stats.contest import Form
 from ..stats.intervals import LEVEL, Interval, interval
 from ..stats.rare import Lengths
@@ -346,6 +347,11 @@ class StudyResult(msgspec.Struct, frozen=True, kw_only=True):
         return "mean" if means else note.statistic
 
     @classmethod
+    def begun_in(cls, folder: Path | None) -> StudyResult | None:
+        """As :meth:`load`, for resuming: None if the folder has no description, or an empty one."""
+        return cls.load(folder) if folder is not None and has_content(folder / FILE) else None
+
+    @classmethod
     def load(cls, folder: Path) -> StudyResult:
         """Read a study's folder.
 
@@ -353,10 +359,12 @@ class StudyResult(msgspec.Struct, frozen=True, kw_only=True):
             UsageError: it is not one.
         """
         file = folder / FILE
+        if not has_content(file):
+            raise without_description(folder, FILE)
         try:
             return msgspec.json.decode(json_text(file), type=cls)
-        except OSError:
-            raise UsageError(f"{folder} is not the folder of a study: it has no {FILE}") from None
+        except OSError as error:
+            raise UsageError(f"{file} cannot be read: {error.strerror}") from None
         except msgspec.MsgspecError as error:
             raise UsageError(f"{file} is not the result of a study: {error}") from None
 

@@ -21,6 +21,7 @@ from ...report.answer import PLOT, load, page
 from ...report.index import is_run
 from ...report.render import draw, draw_png
 from ...results.answer import ANSWER, Answer, Given
+from ...results.files import check_ours, has_content
 from ...results.terminal import wrapped_text
 from ...sweep.preparing import default_folder
 from . import catalog, wording
@@ -99,8 +100,6 @@ def answer(
             folder.rmdir()
         raise
     (drawn,) = draw([decision.plot], "plot")
-    write_file(folder / PLOT, drawn.svg)
-    draw_png(decision.plot, folder / "plot.png")
     judged = question.assess(situation, given, decision.judgement) if decision.judgement else None
     defaults = {each.name for each in given if each.default}
     found = Answer(
@@ -128,7 +127,9 @@ def answer(
     if stand_in:  # the verdict on the other value would be mistaken for that on the user's
         safety = "unsafe" if stand_in.wrong else None
         found = msgspec.structs.replace(found, recommendation=stand_in.text, safety=safety, depends_on=(), advised=None)
-    write_file(folder / ANSWER, as_json(found))
+    write_file(folder / ANSWER, as_json(found))  # first, because it marks the other files as ours
+    write_file(folder / PLOT, drawn.svg)
+    draw_png(decision.plot, folder / "plot.png")
     write_file(folder / "report.html", page(found, folder))
     return found
 
@@ -153,9 +154,10 @@ def _create(name: str, given: tuple[Given, ...], out: Path | None) -> tuple[Path
     """The folder of the answer, and whether it is new."""
     if out is not None and out.is_dir() and is_run(out) and not (out / ANSWER).is_file():
         raise UsageError(f"{out} holds another run: give another folder with --out")
+    check_ours(out, ANSWER)
     if (
         out is not None
-        and (out / ANSWER).is_file()
+        and has_content(out / ANSWER)
         and ((before := load(out)).question, before.inputs) != (name, given)
     ):
         raise UsageError(f"{out} holds the answer for other inputs: give another folder with --out")
