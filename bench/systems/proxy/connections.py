@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import asyncio
 import socket
-from collections.abc import Awaitable, Callable, Coroutine, Mapping, Sequence
+from collections.abc import Callable, Coroutine, Mapping, Sequence
 from contextlib import ExitStack, suppress
 from dataclasses import replace
 from functools import partial
@@ -22,10 +22,11 @@ from ...runtime.ray.machine.hostclock import monotonic_ns
 from ...runtime.ray.orders import Address
 from ..processes.ports import LOOPBACK, hold_ports
 from ..processes.sockets import listening, owner_of
+from .joining import RETRY_S, Outer, Target
 from .links import Links
 from .peers import CONNECT_S, BaseRelay, Plan
 from .pulse import PERIOD
-from .sides import RETRY_S, Outer, Side, Target
+from .sides import Side
 from .tunnels import Kind, Outbox, Tunnel, decode
 
 
@@ -116,7 +117,7 @@ class ConnectionRelay(BaseRelay):
             raise SystemExit(f"the proxy cannot listen at {where[0]}:{where[1]}: {error.strerror}") from None
         server.setblocking(False)
         target = replace(target, owner=self._owner)
-        protocol = Outer if target.member in self._plan.here else partial(_Leaving, leave=self._leave)
+        protocol = Outer if target.member in self._plan.here else partial(_Leaving, relay=self)
         # Unlike asyncio's own servers, this one opens and closes at once, in the order of the other relay's news.
         asyncio.get_running_loop().add_reader(server, self._accept, server, partial(protocol, self._links, target))
         return server
@@ -149,18 +150,19 @@ class ConnectionRelay(BaseRelay):
         tunnel = self._tunnels[key] = Tunnel(self._outboxes[peer], number, partial(self._tunnels.pop, key, None))
         return tunnel
 
-    async def _leave(self, outer: Side, target: Target, origin: int) -> None:
-        """Carry a connection from that port of this machine to a member of another."""
-        port, loop = target.where[1], asyncio.get_running_loop()
-        until = loop.time() + target.patience_s
-        while port not in self._up:
-            if loop.time() >= until or outer.lost:
-                outer.abort()
-                return
-            await asyncio.sleep(RETRY_S)
-        source = await asyncio.to_thread(self._owner, origin) if self._plan.here else ""
+    def is_up(self, port: int) -> bool:
+        """Whether a member listens at this port, as far as this relay has heard."""
+        return port in self._up
+
+    @property
+    def has_members(self) -> bool:
+        """Whether any member runs on this machine."""
+        return bool(self._plan.here)
+
+    def leave(self, outer: Side, target: Target, source: str) -> None:
+        """Carry a connection from this machine to a member of another."""
         peer, number = self._routes[target.member].address.host, next(self._numbers)
-        self._outboxes[peer].put(Kind.OPEN, number, f"{port} {source}".encode())
+        self._outboxes[peer].put(Kind.OPEN, number, f"{target.where[1]} {source}".encode())
         self._join(outer, self._tunnel(peer, number), source, target.member)
 
     async def _enter(self, tunnel: Tunnel, port: int, source: str) -> None:
@@ -172,12 +174,11 @@ class ConnectionRelay(BaseRelay):
                 self._join(side, tunnel, member, source)
                 return
         self._look()
-        tunnel.close()
+        tunnel.abort()
 
     def _join(self, side: Side, tunnel: Tunnel, source: str, destination: str) -> None:
-        assert side.transport is not None
-        tunnel.attach(side.transport)
-        side.pour(self._links.flow(source, destination, tunnel, side.transport))
+        tunnel.attach(side)
+        self._links.pour((source, destination), side, tunnel)
 
     def _take(self, peer: str, sent: int, body: bytes) -> None:
         for kind, number, data in decode(body):
@@ -188,11 +189,9 @@ class ConnectionRelay(BaseRelay):
                 self._go(self._enter(self._tunnel(peer, -number), int(port), source))
             elif (tunnel := self._tunnels.get((peer, -number))) is None:
                 if kind == Kind.DATA:  # the sender may not know that a broken stream has ended it
-                    self._outboxes[peer].put(Kind.CLOSE, -number)
-            elif kind == Kind.DATA:
-                tunnel.received(data)
+                    self._outboxes[peer].put(Kind.RESET, -number)
             else:
-                tunnel.ended()
+                tunnel.received(kind, data)
 
     def met(self, peer: str, life: int) -> None:
         """Repeat which ports are open, because a stream that broke may have taken that with it."""
@@ -206,18 +205,33 @@ class ConnectionRelay(BaseRelay):
         super().lost(peer, life)
         for (other, _), tunnel in tuple(self._tunnels.items()):
             if other == peer:
-                tunnel.close()
+                tunnel.abort()
 
 
 class _Leaving(Outer):
     """The end at which somebody has connected to a member of another machine."""
 
-    def __init__(self, links: Links, target: Target, leave: Callable[[Side, Target, int], Awaitable[None]]) -> None:
+    def __init__(self, links: Links, target: Target, relay: ConnectionRelay) -> None:
         super().__init__(links, target)
-        self._leave = leave
+        self._relay = relay
 
     async def join(self) -> None:
-        await self._leave(self, self._target, self._port)
+        if not self._links.hindered(self._target.member):
+            await self._until_up()
+        source = await self._handshake()
+        await self._until_up()
+        self._relay.leave(self, self._target, source)
+
+    async def _owner(self) -> str:
+        return await super()._owner() if self._relay.has_members else ""
+
+    async def _until_up(self) -> None:
+        loop = asyncio.get_running_loop()
+        until = loop.time() + self._target.patience_s
+        while not self._relay.is_up(self._target.where[1]):
+            if loop.time() >= until or self.lost:
+                raise ConnectionRefusedError
+            await asyncio.sleep(RETRY_S)
 
 
 class _Entered(Side):
@@ -227,6 +241,11 @@ class _Entered(Side):
         super().__init__()
         self._look = look
 
-    def connection_lost(self, error: Exception | None) -> None:
+    def eof_received(self) -> bool:
         self._look()
+        return super().eof_received()
+
+    def connection_lost(self, error: Exception | None) -> None:
+        if not self.finished:
+            self._look()
         super().connection_lost(error)

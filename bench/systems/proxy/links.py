@@ -4,8 +4,7 @@ A member advertises the proxy's port in place of its own. The proxy knows which 
 the other end. A client has ports of its own, one for each member that it asks.
 
 TCP delivers everything, in order, so a loss becomes a delay (:mod:`bench.network.reliable`). While a link is cut its
-bytes wait until it is healed, and so do connections of clients. Those of members are accepted and lead nowhere, until
-the link is healed or one side gives up.
+bytes wait until it is healed. A new connection is accepted at once, but reaches its member only after a handshake.
 """
 
 from __future__ import annotations
@@ -13,27 +12,27 @@ from __future__ import annotations
 import asyncio
 import socket
 from collections import Counter, defaultdict, deque
-from collections.abc import Callable, Collection, Mapping
-from functools import partial
+from collections.abc import Callable, Collection, Mapping, Sequence
+from itertools import chain, repeat
 from random import Random
 from types import MappingProxyType
 
 from ...network.delivered import Tallies
 from ...network.latency import Latency
-from ...network.reliable import Stream
 from ...network.replay import Replays
 from ...network.spec import Network
 from ...runtime.ray.links.inject import Injector
 from ...runtime.ray.machine.alarm import Alarm
 from ...runtime.ray.machine.hostclock import monotonic_ns
 from ...runtime.ray.orders import LinkTrouble
-from .sides import Outer, Side, Target
+from .flows import Flow
+from .joining import Outer, Target
+from .sides import Side, Sink
 
 HOST = "127.0.0.1"
-MOST = 4 * 2**20
-"""Bytes that wait in one direction of a connection before its sender is paused."""
-RESEND_S = 0.2
-"""Seconds after which a lost attempt to connect is repeated."""
+SECOND = 1_000_000_000
+SYN_TIMEOUTS = tuple(seconds * SECOND for seconds in (1, 1, 1, 1, 1, 2, 4, 8, 16, 32))
+"""ns between the attempts to connect of Linux 6.5 and later (``tcp_syn_linear_timeouts`` in its ``ip-sysctl``)."""
 
 Pair = tuple[str, str]
 HEALTHY: Mapping[Pair, LinkTrouble] = MappingProxyType({})
@@ -109,6 +108,7 @@ class Links:
     async def door(self, client: str, member: str, where: tuple[str, int]) -> tuple[str, int]:
         """The address at which this client, and no other, reaches a member that listens at ``where``."""
         if (client, member) not in self._doors:
+            self._clients.add(client)
             listening = socket.create_server((HOST, 0))
             self._doors[client, member] = listening.getsockname()[1]  # before anybody else looks
             await self._listen(listening, Target(member, where, client=client))
@@ -123,7 +123,10 @@ class Links:
         Raises:
             OSError: the member does not listen.
         """
-        self._accepted[client, member].append(await self.call(client, member, where))
+        self._clients.add(client)
+        await self.handshake((client, member), monotonic_ns(), SYN_TIMEOUTS)
+        _, side = await asyncio.get_running_loop().create_connection(Side, *where)
+        self._accepted[client, member].append(side)
         return await self.door(client, member, where)
 
     async def _listen(self, listening: socket.socket, target: Target) -> None:
@@ -134,44 +137,56 @@ class Links:
         """A connection that the member has accepted from this client and nobody uses yet, if there is one."""
         ready = self._accepted[client, member]
         while ready:
-            if not (side := ready.popleft()).lost:
+            side = ready.popleft()
+            if not side.lost and not side.finished:
                 return side
+            side.abort()
         return None
 
-    async def call(self, client: str, member: str, where: tuple[str, int]) -> Side:
-        """A connection to a member as a client gets one: after a round trip, and not before both links are healed.
+    def hindered(self, member: str) -> bool:
+        """Whether a link from or to this member is cut, or has another fault."""
+        return any(member in pair for pair in chain(self.cut, self._troubles))
 
-        Raises:
-            OSError: the member does not listen.
+    async def handshake(self, pair: Pair, began: int, timeouts: Sequence[int] = SYN_TIMEOUTS[:1]) -> bool:
+        """Wait until an attempt to connect has crossed a link and its answer is back; returns whether one was lost.
+
+        Args:
+            pair: who connects, and to whom.
+            began: when the first attempt was made, in ns.
+            timeouts: between the attempts; the last one repeats. By default they do not grow. A node that the proxy has
+                already accepted cannot time out and start afresh, so a back-off would make it slower than on real TCP.
         """
-        self._clients.add(client)
-        await self._cross((client, member))
-        try:
-            _, side = await asyncio.get_running_loop().create_connection(Side, *where)
-        except OSError:
-            await self._cross((member, client))
-            raise
-        try:
-            await self._cross((member, client))
-        except BaseException:
-            side.abort()
-            raise
-        return side
+        attempt, waits = began, chain(timeouts, repeat(timeouts[-1]))
+        while not (await self._crosses(pair, attempt) and await self._crosses(pair[::-1], monotonic_ns())):
+            attempt += next(waits)
+            await self._sleep_until(attempt)
+        return attempt > began
 
-    async def _cross(self, pair: Pair) -> None:
-        """Wait until a packet without bytes has crossed a link."""
-        while pair in self.cut or not (arrivals := self.link(pair).arrivals(monotonic_ns(), 0)):
-            await asyncio.sleep(RESEND_S)
-        if arrivals[0] > monotonic_ns():
-            there: asyncio.Future[None] = asyncio.get_running_loop().create_future()
-            self.at(arrivals[0], lambda: None if there.done() else there.set_result(None))
-            await there
+    async def _crosses(self, pair: Pair, sent: int) -> bool:
+        """Wait until a packet without bytes has crossed a link; False at once if it is lost."""
+        if pair in self.cut or not (arrivals := self.link(pair).arrivals(sent, 0)):
+            return False
+        await self._sleep_until(arrivals[0])
+        return True
+
+    async def _sleep_until(self, when: int) -> None:
+        if when > monotonic_ns():
+            due: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+            self.at(when, lambda: None if due.done() else due.set_result(None))
+            await due
 
     def join(self, outer: Outer) -> None:
         """Let a connection find its other end."""
-        task = asyncio.get_running_loop().create_task(outer.join())
+        task = asyncio.get_running_loop().create_task(self._join(outer))
         self._joining[task] = outer
         task.add_done_callback(self._joining.pop)
+
+    @staticmethod
+    async def _join(outer: Outer) -> None:
+        try:
+            await outer.join()
+        except OSError:
+            outer.abort()  # a reset is the nearest to a refusal
 
     # --- links -------------------------------------------------------------------------------------------------------
 
@@ -198,11 +213,11 @@ class Links:
         for flow in tuple(self._flows):
             flow.settle()
 
-    def flow(self, source: str, destination: str, to: asyncio.Transport, back: asyncio.Transport) -> Flow:
-        """One direction of a connection."""
-        flow = Flow(self, (source, destination), to, back)
+    def pour(self, pair: Pair, source: Side, sink: Sink) -> None:
+        """Carry one direction of a connection over a link."""
+        sink.feeder = flow = Flow(self, pair, source, sink)
         self._flows.add(flow)
-        return flow
+        source.pour(flow)
 
     def forget(self, flow: Flow) -> None:
         """Drop a flow whose connection is closed."""
@@ -222,81 +237,5 @@ class Links:
         for side in (side for ready in self._accepted.values() for side in ready):
             side.abort()
         for flow in tuple(self._flows):
-            flow.to.abort()
-            flow.back.abort()
-
-
-class Flow:
-    """The flow of bytes from one node to another, in order."""
-
-    def __init__(self, links: Links, pair: Pair, to: asyncio.Transport, back: asyncio.Transport) -> None:
-        self.links, self.pair, self.to, self.back = links, pair, to, back
-        self._link = links.link(pair)
-        self._chunks: deque[bytes] = deque()  # all that have not arrived; an empty one is the end
-        self._size = 0
-        self._unused = True
-        self._sent = 0  # how many of them are under way
-        self._attempt = 0  # a cut ends it, and what is under way with it
-        self._loss = self._link.path.loss
-        self._stream: Stream[int] = Stream(self._link.path, links.at, self._streamed)
-
-    def send(self, data: bytes) -> None:
-        """Send bytes, or with none the end, which arrive after those sent before."""
-        if self._unused and data:
-            self._unused = False
-            self.links.carried.add(self.pair)
-        if not self._chunks and self._link.plain and self.pair not in self.links.cut:
-            self._deliver(data)
-            return
-        self._chunks.append(data)
-        self._size += len(data)
-        if self._size > MOST and not self.back.is_closing() and self.back.is_reading():
-            self.back.pause_reading()
-        self._go()
-
-    def end(self) -> None:
-        """Close the other end, as the sender has closed its own, after all bytes sent before."""
-        self.send(b"")
-
-    def settle(self) -> None:
-        """Adapt to what the link is like from now on."""
-        before, self._loss = self._loss, self._link.path.loss
-        # When a fault ends, waiting bytes go at once, however far their timeout has grown.
-        if self._cut or (self._stream.stalled and self._loss < before):
-            self._sent = 0
-            self._attempt += 1
-            self._stream.reset()
-            self._stream = Stream(self._link.path, self.links.at, self._streamed)
-        self._go()
-
-    @property
-    def _cut(self) -> bool:
-        return self._link.path.cut or self.pair in self.links.cut
-
-    def _go(self) -> None:
-        """Send what waits."""
-        while self._sent < len(self._chunks) and not self._cut:
-            self._stream.send(self._link.queued(monotonic_ns(), len(self._chunks[self._sent])), self._attempt)
-            self._sent += 1
-
-    def _streamed(self, when: int | None, attempt: int) -> None:
-        if when is not None:
-            self.links.at(when, partial(self._arrive, attempt))
-
-    def _arrive(self, attempt: int) -> None:
-        """The oldest bytes under way have arrived, unless they were cut off."""
-        if attempt != self._attempt:
-            return
-        data = self._chunks.popleft()
-        self._sent -= 1
-        self._size -= len(data)
-        self._deliver(data)
-        if self._size <= MOST and not self.back.is_closing() and not self.back.is_reading():
-            self.back.resume_reading()
-
-    def _deliver(self, data: bytes) -> None:
-        if not data:
-            self.links.forget(self)
-            self.to.close()
-        elif not self.to.is_closing():
-            self.to.write(data)
+            flow.source.abort()
+            flow.sink.abort()

@@ -10,8 +10,8 @@ from ...errors import UsageError
 from ...network.latency import Latency
 from ...network.spec import Network
 from ...runtime.ray.machine.alarm import Alarm
+from .joining import Target
 from .links import HOST, Links, Pair
-from .sides import Target
 
 if TYPE_CHECKING:
     from ..processes.machines import Machines

@@ -13,11 +13,15 @@ import msgspec
 from ...runtime.ray.links.codec import PLAIN
 from ...runtime.ray.links.interface import BUFFER_LIMIT
 from ...runtime.ray.links.link import Outbound
+from .flows import WINDOW
+from .joining import RETRY_S
 from .peers import encode
-from .sides import RETRY_S
+from .sides import Feeder, Item, Side, Signal
 
 FRAME = 2**20
 """A frame is full once it has so many bytes."""
+REPORT_EVERY = WINDOW // 32
+"""The bytes that a receiver takes before its relay reports them, so that small requests cost no further frames."""
 
 
 class Kind(IntEnum):
@@ -25,11 +29,12 @@ class Kind(IntEnum):
 
     Attributes:
         OPEN: the connection with that number begins. The bytes are its port and the member that opened it.
-        DATA, CLOSE: of the connection with that number.
+        DATA, FIN, RESET: of the connection with that number.
+        TAKEN, FULL: its receiver has taken as many more bytes as the entry says, and has room for more or is full.
         UP, DOWN: a member of the sender has begun or ceased to listen at the port with that number.
     """
 
-    OPEN, DATA, CLOSE, UP, DOWN = range(5)
+    OPEN, DATA, FIN, RESET, TAKEN, FULL, UP, DOWN = range(8)
 
 
 Entry = tuple[Kind, int, bytes]
@@ -37,7 +42,10 @@ decode = msgspec.msgpack.Decoder(list[Entry]).decode
 
 
 class Outbox:
-    """The entries for one other relay, in order. A stream would drop what it has no room for, so that waits here."""
+    """The entries for one other relay, in order.
+
+    A stream would drop what it has no room for, so that waits here. The window of each connection bounds it.
+    """
 
     def __init__(self, link: Outbound) -> None:
         self._link = link
@@ -60,52 +68,68 @@ class Outbox:
             asyncio.get_running_loop().call_later(RETRY_S, self._flush)
 
 
-class Tunnel(asyncio.Transport):
-    """One end of a connection between two relays. A :class:`.links.Flow` writes to it as to a socket.
+class Tunnel:
+    """One end of a connection between two relays: the sink of the flow that leaves, and the feeder of the socket here.
 
-    The relay that opens a connection gives it a positive number, and the other knows it by the negative one.
+    The relay that opens a connection gives it a positive number, and the other knows it by the negative one. Each end
+    reports what its socket has taken, so a full receiver holds back its own sender and no other connection.
     """
 
     def __init__(self, outbox: Outbox, number: int, forget: Callable[[], Any]) -> None:
-        super().__init__()
+        self.feeder: Feeder | None = None
         self._outbox, self._number, self._forget = outbox, number, forget
-        self._socket: asyncio.Transport | None = None
-        self._early: list[bytes] = []
-        self._closed = False
+        self._side: Side | None = None
+        self._early: list[Item] = []
+        self._open_halves = 2
+        self._unreported = 0
+        self._full = False
 
-    def write(self, data: bytes | bytearray | memoryview) -> None:
-        """Send bytes to the other end."""
-        self._outbox.put(Kind.DATA, self._number, bytes(data))
-
-    def is_closing(self) -> bool:
-        """Whether either end has closed it."""
-        return self._closed
-
-    def close(self) -> None:
-        """Close both ends, each after the bytes that it has been given."""
-        if not self._closed:
-            self._outbox.put(Kind.CLOSE, self._number)
-            self.ended()
-
-    def attach(self, socket: asyncio.Transport) -> None:
-        """Write what comes from the other end to this connection."""
-        self._socket = socket
-        for data in self._early:
-            self.received(data)
+    def attach(self, side: Side) -> None:
+        """Write what comes from the other end to this socket."""
+        self._side, side.feeder = side, self
+        for item in self._early:
+            side.put(item)
         self._early.clear()
-        if self._closed:
-            socket.close()
 
-    def received(self, data: bytes) -> None:
-        """Take bytes of the other end, whose relay has delayed them already."""
-        if self._socket is None:
-            self._early.append(data)
-        elif not self._socket.is_closing():
-            self._socket.write(data)
+    def put(self, item: Item) -> None:
+        """See :class:`.sides.Sink`."""
+        if not self._open_halves:
+            return
+        if isinstance(item, bytes):
+            self._outbox.put(Kind.DATA, self._number, item)
+        else:
+            self._outbox.put(Kind[item.name], self._number)
+            self._close(item)
 
-    def ended(self) -> None:
-        """Close this end only."""
-        self._closed = True
-        self._forget()
-        if self._socket is not None:
-            self._socket.close()
+    def abort(self) -> None:
+        """Reset both ends."""
+        self.put(Signal.RESET)
+        self._deliver(Signal.RESET)
+
+    def taken(self, size: int, full: bool) -> None:
+        """See :class:`.sides.Feeder`."""
+        self._unreported += size
+        if self._unreported >= REPORT_EVERY or full != self._full:
+            self._outbox.put(Kind.FULL if full else Kind.TAKEN, self._number, b"%d" % self._unreported)
+            self._unreported, self._full = 0, full
+
+    def received(self, kind: Kind, data: bytes) -> None:
+        """Take an entry of the other end, whose relay has delayed it already."""
+        if kind == Kind.DATA:
+            self._deliver(data)
+        elif kind in (Kind.FIN, Kind.RESET):
+            self._close(Signal[kind.name])
+            self._deliver(Signal[kind.name])
+        elif self.feeder is not None:
+            self.feeder.taken(int(data), kind == Kind.FULL)
+
+    def _deliver(self, item: Item) -> None:
+        if self._side is None:
+            self._early.append(item)
+        else:
+            self._side.put(item)
+
+    def _close(self, signal: Signal) -> None:
+        self._open_halves = self._open_halves - 1 if signal is Signal.FIN else 0
+        if not self._open_halves:
+            self._forget()

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import os
 from collections.abc import AsyncIterator, Awaitable, Callable
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, suppress
 from dataclasses import dataclass
 
 import pytest
@@ -18,17 +18,12 @@ from bench.runtime.ray.machine.bootstrap import machine_id
 from bench.runtime.ray.orders import LinkTrouble
 from bench.systems.processes.ports import LOOPBACK, free_ports
 from bench.systems.proxy.connections import ConnectionRelay
+from bench.systems.proxy.joining import Target
 from bench.systems.proxy.peers import Plan
-from bench.systems.proxy.sides import Target
+
+from .kinds import WithoutMirrors
 
 MS = 1_000_000
-
-
-class WithoutMirrors(ConnectionRelay):
-    """The port of the member is taken on this machine, by the member itself."""
-
-    def _mirror(self, port: int, *, up: bool) -> None:
-        (self._up.add if up else self._up.discard)(port)
 
 
 @dataclass
@@ -48,8 +43,9 @@ async def relays(delay: int = 0, clients_on: str = "another machine") -> AsyncIt
 
     async def echo(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         served.append(writer.get_extra_info("sockname")[1])
-        while data := await reader.read(2**20):
-            writer.write(data)
+        with suppress(ConnectionResetError):
+            while data := await reader.read(2**20):
+                writer.write(data)
         writer.close()
 
     own, strange, front, other = free_ports(4)
@@ -119,7 +115,9 @@ def test_a_relay_connects_only_to_its_members() -> None:
         async with relays() as pair:
             reader, writer = await asyncio.open_connection(LOOPBACK, pair.other)
             writer.write(b"a")
-            assert await reader.read(1) == b"" and not pair.served
+            with pytest.raises(ConnectionResetError):
+                await reader.read(1)
+            assert not pair.served
 
     run(test)
 
@@ -131,7 +129,8 @@ def test_a_broken_stream_ends_its_connections_and_new_ones_work() -> None:
             writer.write(b"a")
             await reader.read(1)
             pair.far.inbound["n1"].close()
-            assert await reader.read(1) == b""
+            with pytest.raises(ConnectionResetError):
+                await reader.read(1)
             while not (await pair.near.report()).dropped:
                 await asyncio.sleep(0.001)
             reader, writer = await asyncio.open_connection(LOOPBACK, pair.front)
