@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import os
 import re
+import shlex
 import subprocess
 import sys
 import tempfile
@@ -16,6 +17,8 @@ from bench.provenance import ROOT
 from bench.runtime.head import without_dashboard
 from bench.runtime.ray.workers.cluster import Cluster
 from tests.bench.runtime.ray.raylets import Raylets
+from tests.docs.pages import blocks
+from tests.docs.running import commands
 
 BOOTSTRAP = "ray_bootstrap_config.yaml"
 
@@ -116,6 +119,19 @@ def test_the_mock_records_the_requests_of_a_head_without_the_guard(tmp_path: Pat
             mock.run(UNGUARDED.format(folder=short))
         assert "dashboard.py" in mock.programs()
         assert len(mock.recorded("request")) == requests
+
+
+def test_the_readme_sets_up_a_head_as_the_mock_does(tmp_path: Path) -> None:
+    """The test above shows that a head with this file makes no request. No Ray is started here."""
+    (lines,) = (found for block in blocks(ROOT / "README.md") if "ray start --head" in (found := commands(block)))
+    before = [line for line in lines[: lines.index("ray start --head")] if not line.startswith("ray ")]
+    ask_ray = (
+        "from ray._common.usage import usage_lib as usage; "
+        "print(usage.usage_stats_enabled(), repr(usage._usage_stats_report_url()))"
+    )
+    script = "\n".join([*before, shlex.join([sys.executable, "-c", ask_ray])])
+    said = subprocess.check_output(["sh", "-ec", script], env={"HOME": str(tmp_path)}, text=True)
+    assert (said.split(), (tmp_path / BOOTSTRAP).read_text()) == (["False", "''"], "{}\n")
 
 
 def test_a_ray_that_the_user_starts_afterwards_has_its_dashboard() -> None:
