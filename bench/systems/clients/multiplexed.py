@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
+from ssl import SSLContext
 from typing import Any, Generic, TypeVar
 
 from ..interface import Unsure
@@ -95,13 +96,19 @@ class Standby(Generic[W]):
         reach: an ``async`` function that returns the address for one new connection.
         protocol: makes a connection, given ``within_s``.
         within_s: the time that connecting, and each answer, may take.
+        tls: if the server requires it.
     """
 
     def __init__(
-        self, reach: Callable[[], Awaitable[tuple[str, int]]], protocol: Callable[[float], W], within_s: float
+        self,
+        reach: Callable[[], Awaitable[tuple[str, int]]],
+        protocol: Callable[[float], W],
+        within_s: float,
+        tls: SSLContext | None = None,
     ) -> None:
         self._reach = reach
         self._protocol = protocol
+        self._tls = tls
         self._within_s = within_s
         self._now: W | None = None
         self._opening: asyncio.Task[None] | None = None
@@ -132,7 +139,9 @@ class Standby(Generic[W]):
             with suppress(OSError):
                 async with asyncio.timeout(self._within_s):
                     where = await self._reach()
-                    _, opened = await loop.create_connection(lambda: self._protocol(self._within_s), *where)
+                    _, opened = await loop.create_connection(
+                        lambda: self._protocol(self._within_s), *where, ssl=self._tls
+                    )
                     await opened.greeted
                     self._now, opened = opened, None
         finally:

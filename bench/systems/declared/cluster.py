@@ -16,7 +16,7 @@ from ..locks.guarded import Guarded
 from ..locks.holders import Holder, Library
 from ..processes.groups import Processes
 from .description import SHUTDOWN_S, Contacts, Started, Surroundings
-from .distant import DistantContacts, DistantServers
+from .distant import DistantContacts, DistantServers, MemberContacts
 from .failures import keeping_logs
 from .roles import Member, Options, Role, Secrets
 from .settings import LockSettings, Settings
@@ -97,7 +97,9 @@ class Cluster(Processes, Started, Generic[S]):
     async def process(self, number: int, library: Library, members: Sequence[Member]) -> Holder:
         """A client that runs a lock's library against these members, in a process that faults can pause."""
         holder = Holder(self, number, self.guarded, msgspec.structs.asdict(self.settings))
-        return await holder.start(library, {each.name: each.port for each in members}, members[0].password)
+        secrets = members[0].secrets
+        identity = secrets.client if members[0].role.program.certified else ()
+        return await holder.start(library, {each.name: each.port for each in members}, secrets.password, identity)
 
     def say(self, node: str, event: Any) -> None:
         """Add an event (:mod:`protocols.events`) to the record of the run."""
@@ -142,7 +144,7 @@ class Cluster(Processes, Started, Generic[S]):
         with self.servers:
             roles = (role for role in self._roles for _ in range(role.count))
             for name, role in zip(self.members, roles, strict=True):
-                self.member[name] = Member(name, role, self.servers, None)
+                self.member[name] = Member(name, role, self.servers, Secrets())
                 self.servers.make_folder(name)
             await self._assign_ports()
             members = self.member.items()
@@ -150,22 +152,20 @@ class Cluster(Processes, Started, Generic[S]):
 
     def contacts(self) -> Contacts:
         """See :class:`.description.Started`."""
-        if self.servers.exposed:
-            return DistantContacts(self.member)
-        return {name: member.ports for name, member in self.member.items()}
+        return (DistantContacts if self.servers.exposed else MemberContacts)(self.member)
 
     def adopt(self, contacts: Contacts) -> None:
         """Know the members that another process has started, in place of :meth:`begin`."""
         self.servers.close()
-        secrets = None
+        assert isinstance(contacts, MemberContacts)
         if isinstance(contacts, DistantContacts):
-            self.servers, secrets = DistantServers(self.system.name, contacts), contacts.secrets
+            self.servers = DistantServers(self.system.name, contacts)
         roles = (role for role in self._roles for _ in range(role.count))
         for (name, ports), role in zip(contacts.items(), roles, strict=True):
-            self.member[name] = Member(name, role, self.servers, secrets, ports)
+            self.member[name] = Member(name, role, self.servers, contacts.secrets, ports)
 
     def _install(self) -> None:
-        secrets = Secrets() if self.servers.exposed else None
+        secrets = Secrets()
         roles = (role for role in self._roles for _ in range(role.count))
         for name, role in zip(self.members, roles, strict=True):
             member = self.member[name] = Member(name, role, self.servers, secrets)

@@ -1,4 +1,4 @@
-"""What a further load generator knows of members that run on other machines."""
+"""What a further load generator knows of the members, which may run on other machines."""
 
 from __future__ import annotations
 
@@ -8,15 +8,21 @@ from ..processes.servers import Servers
 from .roles import Member
 
 
-class DistantContacts(dict[str, dict[str, int]]):
-    """The ports of each member, with what else clients need to reach it and to be let in."""
+class MemberContacts(dict[str, dict[str, int]]):
+    """The ports of each member, with the secrets that let clients in."""
 
     def __init__(self, members: Mapping[str, Member]) -> None:
         super().__init__({name: member.ports for name, member in members.items()})
-        first = next(iter(members.values()))
+        self.secrets = next(iter(members.values())).secrets
+
+
+class DistantContacts(MemberContacts):
+    """The contacts of members on other machines, with their addresses."""
+
+    def __init__(self, members: Mapping[str, Member]) -> None:
+        super().__init__(members)
         self.addresses = {name: member.address for name, member in members.items()}
-        self.secrets = first.secrets
-        self.round_trip = first.servers.round_trip
+        self.round_trip = next(iter(members.values())).servers.round_trip
 
 
 class DistantServers(Servers):

@@ -38,7 +38,7 @@ def found(binary: str) -> str | None:
 
 
 class Secrets:
-    """The password and the certificates of one run, for members that other machines can reach."""
+    """The password and the certificates of one run. They keep out other machines, and other users of this one."""
 
     def __init__(self) -> None:
         self.password = token_hex(16)
@@ -68,7 +68,7 @@ class Member:
     Attributes:
         name: ``n1``, ``n2`` ... It is also the name of its data folder, in the folder where its commands run.
         role: What it runs, and in which shard.
-        secrets: What it must require of clients; None if only this machine can reach it.
+        secrets: What it must require of clients and peers.
         ports: Where it listens, by the labels of :attr:`Program.ports`. They are known after :meth:`Program.install`.
         advertised: Where other members must reach it, by the same labels: a proxy's port, or its own.
         proxy_address: The address of that proxy, if it is not its own (:attr:`Program.announces_port`).
@@ -77,7 +77,7 @@ class Member:
     name: str
     role: Role[Any]
     servers: Servers
-    secrets: Secrets | None
+    secrets: Secrets
     ports: dict[str, int] = field(default_factory=dict)
     advertised: dict[str, int] = field(default_factory=dict)
     proxy_address: str = ""
@@ -98,9 +98,9 @@ class Member:
         return self.ports[CLIENT]
 
     @property
-    def password(self) -> str | None:
-        """The password that it requires, if any."""
-        return None if self.secrets is None else self.secrets.password
+    def password(self) -> str:
+        """The password that it must require. Put it into a file or a variable: all users can read command lines."""
+        return self.secrets.password
 
     @property
     def path(self) -> Path:
@@ -166,6 +166,7 @@ class Program(ABC):
         start_s: The time after which a member that does not answer never will.
         stop: The signal that makes it release what SIGKILL would leave behind. It has a second for that.
         shutdown: The signal with which an operator shuts it down, which a rolling restart sends. By default ``stop``.
+        certified: Whether its clients show a certificate (:attr:`Secrets.client`), and not the password.
         sends_binaries: Whether :meth:`binaries` are sent to other machines. Otherwise it must be installed there.
     """
 
@@ -179,6 +180,7 @@ class Program(ABC):
     start_s: ClassVar[float] = START_S
     stop: ClassVar[Signals] = SIGKILL
     shutdown: ClassVar[Signals | None] = None
+    certified: ClassVar[bool] = False
     sends_binaries: ClassVar[bool] = False
 
     def path(self) -> str:

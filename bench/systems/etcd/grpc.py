@@ -1,4 +1,4 @@
-"""Unary gRPC calls with small messages, as frames of HTTP/2 without TLS (RFC 9113).
+"""Unary gRPC calls with small messages, as frames of HTTP/2 (RFC 9113).
 
 Headers of answers are not decoded. A server sends the message of a unary call only if the call has succeeded, and no
 status of a call that has not tells more than that its outcome is unknown.
@@ -36,10 +36,10 @@ def frame(kind: int, flags: int, stream: int, body: bytes = b"") -> bytes:
 
 
 def method(path: str) -> bytes:
-    """The headers of a call: ``POST`` and ``http`` from HPACK's static table, and literals that change no table."""
+    """The headers of a call: ``POST`` and ``https`` from HPACK's static table, and literals that change no table."""
     fields = {":path": path, ":authority": "bench", "content-type": "application/grpc", "te": "trailers"}
     literals = (b"\0%c%b%c%b" % (len(name), name.encode(), len(text), text.encode()) for name, text in fields.items())
-    return b"\x83\x86" + b"".join(literals)
+    return b"\x83\x87" + b"".join(literals)
 
 
 class Grpc(Multiplexed):

@@ -7,10 +7,11 @@ from base64 import b64encode
 from collections.abc import Iterator
 from contextlib import closing, contextmanager, suppress
 from http import HTTPStatus
-from http.client import HTTPConnection, HTTPException
+from http.client import HTTPException, HTTPSConnection
 from typing import Any
 
 from ..locks.common import Busy, Errors, Setup, renewing
+from ..processes.certificates import Identity
 
 
 class Service:
@@ -21,14 +22,16 @@ class Service:
     def __init__(self, setup: Setup) -> None:
         self._servers = setup.servers
         self._settings = setup.settings
+        self._tls = Identity(*map(str.encode, setup.identity)).context("http/1.1")
         self._at = 0
 
     def _call(self, method: str, within_s: float = 0.0, **request: Any) -> Any:
         """The answer of one member; after an error, the next call goes to the next member."""
         at = self._at
         host, port = self._servers[at]
+        timeout_s = within_s or self._settings["request_timeout_s"]
         try:
-            with closing(HTTPConnection(host, port, within_s or self._settings["request_timeout_s"])) as connection:
+            with closing(HTTPSConnection(host, port, timeout=timeout_s, context=self._tls)) as connection:
                 connection.request("POST", f"/v3/{method}", json.dumps(request))
                 response = connection.getresponse()
                 if response.status != HTTPStatus.OK:

@@ -33,7 +33,7 @@ ERRORS = Errors(_rules)
 
 def url(member: Member, port: int) -> str:
     """The URL of one of a member's ports."""
-    return f"{'http' if member.secrets is None else 'https'}://{bracketed(member.address)}:{port}"
+    return f"https://{bracketed(member.address)}:{port}"
 
 
 def bracketed(address: str) -> str:
@@ -43,14 +43,10 @@ def bracketed(address: str) -> str:
 
 def connect(member: Member, timeout_s: float, where: tuple[str, int] | None = None) -> Any:
     """A new channel to a member, at its own address or at that of a proxy. It connects when it is first used."""
-    import aetcd
+    from .secured import SecuredClient
 
     host, port = where or (member.address, member.port)
     where = bracketed(host), port  # aetcd joins them with a colon
-    if member.secrets is None:
-        return aetcd.Client(*where, timeout=timeout_s, options=CHANNEL)
-    from .secured import SecuredClient
-
     options = {**CHANNEL, "grpc.ssl_target_name_override": member.address}  # what its certificate is for
     return SecuredClient(member.secrets.client, *where, timeout=timeout_s, options=options)
 
@@ -64,6 +60,7 @@ class EtcdProgram(Program):
     libraries: ClassVar[Mapping[str, str]] = {"aetcd": "aetcd"}
     ports = (CLIENT, PEER)
     shutdown = SIGTERM
+    certified = True
 
     def architecture(self) -> dict[str, str]:
         """The environment variable without which etcd refuses to run on processors that its makers do not support.
@@ -103,8 +100,6 @@ class EtcdProgram(Program):
 
     def _security(self, member: Member) -> Options:
         """Give a member a certificate of the run, and let it require one of clients and peers."""
-        if member.secrets is None:
-            return {}
         own = member.secrets.authority.identity(member.address)
         given = {
             "trusted-ca-file": member.put("ca.pem", own.authority),

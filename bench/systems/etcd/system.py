@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from collections.abc import AsyncIterator, Mapping
 from contextlib import suppress
-from functools import partial
+from functools import cached_property, partial
+from ssl import SSLContext
 from typing import Any, Literal
 
 from msgspec.structs import force_setattr
 
 from protocols.requests import Cas, Inspect, Read, Update, Write
 
-from ...errors import UsageError
 from ..clients.multiplexed import Standby
 from ..declared import Asked, Capabilities, Cluster, Declared, Member, Options, Refused, Role, Router, adapter_of
 from ..declared.defaults import DefaultFloat
@@ -108,8 +108,13 @@ class EtcdCluster(Cluster[EtcdSettings]):
         """The connection of the short path to a member, which is shared as the channel is."""
         key = member, None if self.front is None else client
         if key not in self._standbys:
-            self._standbys[key] = Standby(partial(self.reach, member, client), Grpc, self.settings.request_timeout_s)
+            reach = partial(self.reach, member, client)
+            self._standbys[key] = Standby(reach, Grpc, self.settings.request_timeout_s, self._tls)
         return self._standbys[key]
+
+    @cached_property
+    def _tls(self) -> SSLContext:
+        return self.one(MEMBER).secrets.client.context("h2")
 
     async def channel(self, member: Member, client: int | None = None) -> Any:
         """The channel to a member that all share; a client has one of its own if a proxy stands before it."""
@@ -237,7 +242,7 @@ class ShortEtcdClient(EtcdClient, ShortEtcd):
     def __init__(self, cluster: EtcdCluster, number: int) -> None:
         EtcdClient.__init__(self, cluster, number)
         ShortEtcd.__init__(self, self._router, partial(cluster.standby, number), self._reads_locally)
-        self.short = cluster.settings.short_path and not cluster.servers.exposed
+        self.short = cluster.settings.short_path
 
 
 async def _client(cluster: EtcdCluster, number: int) -> Asked:
@@ -247,15 +252,13 @@ async def _client(cluster: EtcdCluster, number: int) -> Asked:
     member = members[number % len(members)]
     if client.short:
         await cluster.standby(number, member).early()
-    elif cluster.front is not None or cluster.servers.exposed:  # a new connection takes several round trips
+    else:  # a new connection takes several round trips
         with suppress(aetcd.ClientError):
             await (await cluster.channel(member, number)).status()
     return client
 
 
 async def _holder(cluster: EtcdCluster, number: int) -> Asked:
-    if cluster.servers.exposed:
-        raise UsageError("the workload lock of etcd needs --link packets on several machines; or leave --address out")
     return await cluster.process(number, Library("etcd", "Service"), cluster.of(MEMBER))
 
 

@@ -24,11 +24,13 @@ class Setup(NamedTuple):
         servers: address and port of each, in the order in which this client tries them.
         settings: of the system.
         password: of the run, if servers want one.
+        identity: the parts of a :class:`..processes.certificates.Identity`, if servers want a certificate.
     """
 
     servers: Sequence[tuple[str, int]]
     settings: Mapping[str, Any]
     password: str | None
+    identity: Sequence[str] = ()
 
 
 class Locks(Protocol):

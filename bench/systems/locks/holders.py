@@ -14,7 +14,7 @@ import socket
 import subprocess
 import sys
 import tempfile
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from typing import Any, NamedTuple
 
@@ -85,8 +85,10 @@ class Holder(Locking):
         times = settings["lock_work_s"], settings["lock_wait_s"]
         self.worker = Worker(self._name, guarded, self._acquire, self._release, *times)
 
-    async def start(self, library: Library, ports: Mapping[str, int], password: str | None = None) -> Holder:
-        """Start the process, for members that listen at these ports.
+    async def start(
+        self, library: Library, ports: Mapping[str, int], password: str | None = None, identity: Sequence[bytes] = ()
+    ) -> Holder:
+        """Start the process, for members that listen at these ports and require a password or a certificate.
 
         Raises:
             UsageError: the library is not installed, or there are too many holders.
@@ -108,7 +110,8 @@ class Holder(Locking):
             )
         self._listening = asyncio.create_task(self._listen())
         try:
-            await self._call("", [*library[:2], servers[first:] + servers[:first], self._settings, password])
+            login = password, [part.decode() for part in identity]
+            await self._call("", [*library[:2], servers[first:] + servers[:first], self._settings, *login])
         except BaseException:
             await self.close()
             raise

@@ -7,6 +7,7 @@ import json
 import re
 import shlex
 import sys
+from base64 import b64encode
 from collections.abc import Mapping
 from functools import cached_property
 from pathlib import Path
@@ -15,7 +16,7 @@ from typing import Any, ClassVar
 from ...errors import UsageError
 from ..declared import Member, Options, Program
 from ..declared.roles import CLIENT
-from ..postgres.program import FREE_SEGMENT, POSTGRES
+from ..postgres.program import ACCESS, FREE_SEGMENT, POSTGRES
 from ..postgres.services.database import USER
 from ..processes.environment import as_user
 
@@ -74,8 +75,7 @@ class PatroniProgram(Program):
 
     def command(self, member: Member, options: Options) -> list[str]:
         """Patroni under a parent that restarts it and adopts PostgreSQL. JSON is valid YAML."""
-        file = member.put("patroni.yml", json.dumps(_configuration(member, options)))
-        member.servers.give(member.name, file, USER)
+        file = _put(member, "patroni.yml", json.dumps(_configuration(member, options)))
         created = str(member.path / "data" / "PG_VERSION")
         return member.evaluate(_under_reaper, created, [self.executable(member), file])
 
@@ -85,6 +85,21 @@ class PatroniProgram(Program):
 
 
 PATRONI = PatroniProgram()
+
+
+def _put(member: Member, name: str, content: str | bytes) -> str:
+    """As :meth:`Member.put`, for PostgreSQL's user."""
+    file = member.put(name, content)
+    member.servers.give(member.name, file, USER)
+    return file
+
+
+def certificate_for_etcd(member: Member) -> dict[str, str]:
+    """Give a member the certificate of clients; returns the keys of the section ``etcd3`` that name its files."""
+    files = dict(zip(("cacert", "key", "cert"), member.secrets.client, strict=True))
+    for name, content in files.items():
+        _put(member, f"{name}.pem", content)
+    return {"protocol": "https", **{name: str(member.path / f"{name}.pem") for name in files}}
 
 
 def _under_reaper(proof: str, command: list[str]) -> list[str]:
@@ -113,19 +128,19 @@ def _configuration(member: Member, options: Options) -> dict[str, object]:
     sections = dict(options)
     if "dcs" in sections:
         sections["bootstrap"] = {"dcs": sections.pop("dcs"), "initdb": [{"encoding": "UTF8"}, "no-sync"]}
-    admitted = "all" if member.servers.enclosed else "127.0.0.1/32"
+    login = {"username": USER, "password": member.password}
     return {
         "scope": SCOPE,
         "name": member.name,
-        "restapi": addresses(API),
+        "restapi": {**addresses(API), "authentication": login},
         "watchdog": {"mode": "off"},  # by default it opens /dev/watchdog, and a pause would reset this machine
         "postgresql": {
             **addresses(CLIENT),
             "data_dir": str(member.path / "data"),
             "bin_dir": str(Path(member.evaluate(POSTGRES.path)).parent),
             "pgpass": str(member.path / "pgpass"),
-            "authentication": {"superuser": {"username": USER}, "replication": {"username": "replicator"}},
-            "pg_hba": [f"host all,replication all {admitted} trust"],
+            "authentication": {"superuser": login, "replication": {**login, "username": "replicator"}},
+            "pg_hba": [ACCESS],
             "basebackup": [{"checkpoint": "fast"}, "no-sync"],
             "callbacks": dict.fromkeys(("on_start", "on_restart", "on_role_change"), shlex.join(free_segment(member))),
             "parameters": {"unix_socket_directories": "", "dynamic_shared_memory_type": "mmap"},
@@ -141,10 +156,12 @@ async def rest(member: Member, method: str, path: str, body: Any = None, within_
         OSError: it does not answer in time.
     """
     content = "" if body is None else json.dumps(body)
+    login = b64encode(f"{USER}:{member.password}".encode()).decode()
+    headers = f"Authorization: Basic {login}\r\nContent-Length: {len(content)}"
     async with asyncio.timeout(within_s):
         reader, writer = await asyncio.open_connection(member.address, member.ports[API])
         try:
-            writer.write(f"{method} {path} HTTP/1.0\r\nContent-Length: {len(content)}\r\n\r\n{content}".encode())
+            writer.write(f"{method} {path} HTTP/1.0\r\n{headers}\r\n\r\n{content}".encode())
             head, whole, text = (await reader.read()).decode().partition("\r\n\r\n")
         finally:
             writer.close()

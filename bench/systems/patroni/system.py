@@ -34,7 +34,7 @@ from ..etcd import program as etcd
 from ..postgres import program as postgres
 from ..postgres.system import pool_of
 from ..postgres.transactions import SCHEMA, transact
-from .program import API, LEADER_KEY, PATRONI, applied_loop_wait, free_segment, rest
+from .program import API, LEADER_KEY, PATRONI, applied_loop_wait, certificate_for_etcd, free_segment, rest
 
 DATABASE, STORE = "postgres", "etcd"
 LEAST = {"ttl_s": 20, "loop_wait_s": 1, "retry_timeout_s": 3}
@@ -176,7 +176,8 @@ class PatroniCluster(Cluster[PatroniSettings]):
                 f"patroni lost its leader while it started; the log of n1 ends:\n{self.servers.tail('n1')}"
             )
         connection = await postgres.connect(primary, within_s=PATRONI.start_s)
-        await connection.execute(f"SET synchronous_commit = remote_apply; {SCHEMA}")
+        quick_login = f"ALTER ROLE CURRENT_USER PASSWORD '{postgres.verifier(primary.password)}'"
+        await connection.execute(f"SET synchronous_commit = remote_apply; {quick_login}; {SCHEMA}")
         await connection.close()
         await self.servers.ready(primary.name, partial(self._configured, primary), PATRONI.start_s)
         for member in self.of(DATABASE):
@@ -260,7 +261,7 @@ class PatroniCluster(Cluster[PatroniSettings]):
 def _options(cluster: PatroniCluster, member: Member) -> Options:
     settings, store = cluster.settings, cluster.one(STORE)
     # without use_proxies it would ask etcd for its own port, and bypass the links that faults cut
-    etcd3 = {"host": f"{store.address}:{store.advertised[CLIENT]}", "use_proxies": True}
+    etcd3 = {"host": f"{store.address}:{store.advertised[CLIENT]}", "use_proxies": True, **certificate_for_etcd(member)}
     if member is not cluster.one(DATABASE):  # only n1 may create the cluster, so that faults can name the first primary
         return {"etcd3": etcd3}
     return {

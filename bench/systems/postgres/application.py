@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import AbstractAsyncContextManager, contextmanager
 from typing import Any, TypeVar
 
 import msgspec
@@ -32,6 +32,11 @@ class Application(Cluster[S]):
         """The options of a service; ``port`` is its own, or that of its broker."""
         settings = msgspec.structs.asdict(self.settings)
         return {"service": name, "database": self.one(DATABASE).port, "port": port, "settings": settings}
+
+    def session(self) -> AbstractAsyncContextManager[Any]:
+        """A connection of our own to the database."""
+        database = self.one(DATABASE)
+        return session(database.port, database.password)
 
     @contextmanager
     def requesting(self, client: int, request: str) -> Iterator[None]:
@@ -66,8 +71,8 @@ class Application(Cluster[S]):
         self.told.sort(key=lambda each: each[0])
 
 
-async def _create_tables(cluster: Cluster[Any]) -> None:
-    async with session(cluster.one(DATABASE).port) as database:
+async def _create_tables(cluster: Application[Any]) -> None:
+    async with cluster.session() as database:
         await database.execute(SCHEMA)
 
 

@@ -19,7 +19,7 @@ from ..declared import Asked, Capabilities, Declared, Member, Options, Role, Set
 from ..programs.ours import SERVICE
 from .application import DATABASE, DATABASE_ROLE, Application
 from .services.charges import HEADER, PATH, Charge
-from .services.database import HOST, session
+from .services.database import HOST
 
 INSTANCE = "service"
 LONGEST_BACKOFF_S = 1.0
@@ -69,7 +69,7 @@ class KeysCluster(Application[KeysSettings]):
     async def check_replies(self) -> list[Verdict]:
         """The verdict on whether each reply, replayed or not, names a line of the ledger that is its request's."""
         await self.clients_done()
-        async with session(self.one(DATABASE).port) as database:
+        async with self.session() as database:
             await self.read_ledger(database, self.one(DATABASE).name)
             ledger = dict(await database.fetch("SELECT line, request FROM ledger"))
         self.settled = True  # a charge commits before its reply leaves

@@ -34,7 +34,6 @@ from ..programs.brokers import NATS, RABBITMQ
 from ..programs.ours import SERVICE
 from .application import DATABASE, DATABASE_ROLE, Application
 from .program import ERRORS
-from .services.database import session
 from .services.relay import DISCARDED
 from .system import pool_of
 
@@ -106,7 +105,7 @@ def _roles(settings: OutboxSettings, nodes: int) -> list[Role[Outbox]]:
 async def _audit(cluster: Outbox) -> list[Verdict]:
     """The verdict on whether the outbox drains. What was ordered and applied goes into the record as events."""
     await cluster.clients_done()
-    async with session(cluster.one(DATABASE).port) as database:
+    async with cluster.session() as database:
         # an order that committed is owed downstream, also if its client never learned of that
         orders = await database.fetch("SELECT * FROM orders")
         for request, account, version in orders:

@@ -3,7 +3,11 @@
 from __future__ import annotations
 
 import asyncio
+import hashlib
+import hmac
+import os
 import shutil
+from base64 import b64encode
 from collections.abc import Mapping
 from contextlib import suppress
 from pathlib import Path
@@ -20,6 +24,21 @@ CONNECTIONS = 1000
 CONNECT_S = 1.0
 FREE_SEGMENT = 'ipcrm -m "$(sed -n 7p "$0/postmaster.pid" | awk \'{print $2}\')"'
 """Line 7 of that file names the server's System V segment, which then disappears with the last of its processes."""
+ACCESS = "host all,replication all all scram-sha-256"
+"""The only line of ``pg_hba.conf``."""
+
+
+def verifier(password: str) -> str:
+    """The password as PostgreSQL stores it (RFC 5803), with one round of hashing in place of its 4,096.
+
+    A client repeats those rounds for each connection, which would stall the load generator. They only slow down
+    guessing, and a run's password has 128 random bits.
+    """
+    salt = os.urandom(16)
+    salted = hashlib.pbkdf2_hmac("sha256", password.encode(), salt, 1)
+    client_key, server_key = (hmac.digest(salted, name, "sha256") for name in (b"Client Key", b"Server Key"))
+    parts = (b64encode(each).decode() for each in (salt, hashlib.sha256(client_key).digest(), server_key))
+    return "SCRAM-SHA-256$1:{}${}:{}".format(*parts)
 
 
 def _rules() -> list[Rule]:
@@ -64,12 +83,8 @@ class PostgresProgram(Program):
 
     def install(self, member: Member) -> None:
         """Run ``initdb``."""
-        access = ["-A", "trust"]
-        if member.password is not None:
-            access = ["-A", "scram-sha-256", "--pwfile", member.put("password", member.password)]
-            member.put("access", f"host all {USER} all scram-sha-256\n")
-        elif member.servers.enclosed:
-            member.put("access", f"host all,replication {USER} all trust\n")
+        access = ["-A", "scram-sha-256", "--pwfile", member.put("password", verifier(member.password))]
+        member.put("access", f"{ACCESS}\n")
         initdb = member.evaluate(self.tool, "initdb")
         member.run([initdb, *access, "-N", "-E", "UTF8", "-U", USER, "-D", f"{member.name}/data"])
 
@@ -81,7 +96,7 @@ class PostgresProgram(Program):
             "unix_socket_directories": "",
             "max_connections": CONNECTIONS,
             "dynamic_shared_memory_type": "mmap",  # the default leaves files in /dev/shm after SIGKILL
-            **({"hba_file": f"{member.name}/access"} if member.password is not None or member.servers.enclosed else {}),
+            "hba_file": f"{member.name}/access",
             **options,
         }
         return [self.path(), "-D", f"{member.name}/data", *(f"-c{name}={value}" for name, value in given.items())]

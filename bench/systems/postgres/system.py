@@ -173,8 +173,7 @@ class PostgresClient(ShortPath):
 
 async def _client(cluster: PostgresCluster, number: int) -> Asked:
     client = PostgresClient(cluster, number)
-    if cluster.front is not None or cluster.servers.exposed:  # a distance or a password makes connecting slow
-        await client.pool.early(cluster.one(SERVER))
+    await client.pool.early(cluster.one(SERVER))  # logging in takes several round trips
     return client
 
 

@@ -1,8 +1,10 @@
-"""Certificates of one run, for servers that other machines can reach: they admit only peers that have one."""
+"""Certificates of one run, for servers that admit only clients and peers that have one."""
 
 from __future__ import annotations
 
 import datetime
+import ssl
+import tempfile
 from ipaddress import ip_address
 from typing import NamedTuple
 
@@ -22,6 +24,18 @@ class Identity(NamedTuple):
     authority: bytes
     key: bytes
     certificate: bytes
+
+    def context(self, protocol: str) -> ssl.SSLContext:
+        """TLS for a client of the run's servers, which speaks this protocol of ALPN."""
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        context.check_hostname = False  # a proxy may have another address, and the authority signs only for this run
+        context.load_verify_locations(cadata=self.authority.decode())
+        context.set_alpn_protocols([protocol])
+        with tempfile.NamedTemporaryFile() as file:  # only this user can read it; ssl takes no key from memory
+            file.write(self.key + self.certificate)
+            file.flush()
+            context.load_cert_chain(file.name)
+        return context
 
 
 class Authority:

@@ -85,8 +85,7 @@ class Servers:
     Members may be on other machines. Code that is to work there too reaches their files only through the methods.
 
     Attributes:
-        exposed: whether other machines can reach them, so that they must admit nobody without a password or a
-            certificate of the run.
+        exposed: whether other machines can reach them directly.
         enclosed: whether they are in network namespaces of the run, so that they must admit other addresses than the
             loopback, and nothing but the run can reach them.
         round_trip: ns to the farthest of their machines and back; 0 if all are near.

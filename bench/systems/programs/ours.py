@@ -29,8 +29,9 @@ class Ours(Program):
         return []
 
     def environment(self, member: Member) -> Mapping[str, str]:
-        """Where this package is."""
-        return {"PYTHONPATH": os.pathsep.join(filter(None, [str(ROOT), os.environ.get("PYTHONPATH")]))}
+        """Where this package is, and the run's password, under the name by which asyncpg looks for it."""
+        path = os.pathsep.join(filter(None, [str(ROOT), os.environ.get("PYTHONPATH")]))
+        return {"PYTHONPATH": path, "PGPASSWORD": member.password}
 
 
 class Service(Ours):

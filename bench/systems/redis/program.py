@@ -77,8 +77,11 @@ async def connect(member: Member, where: tuple[str, int] | None = None, within_s
     """A new connection to a member, at its own address or at that of a proxy; each answer may take ``within_s``."""
     host, port = where or (member.address, member.port)
     _, connection = await asyncio.get_running_loop().create_connection(lambda: Resp(within_s), host, port)
-    if member.password is not None:
+    try:
         await connection.command("AUTH", member.password)
+    except BaseException:
+        connection.close()
+        raise
     return connection
 
 
@@ -105,9 +108,7 @@ class RedisProgram(Program):
 
     def command(self, member: Member, options: Options) -> list[str]:
         """The server, on a file of its own."""
-        access = {} if member.password is None else {"requirepass": member.password}
-        if member.servers.enclosed:  # else it admits only the loopback
-            access = {"protected-mode": "no"}
+        access = {"requirepass": member.password, "masterauth": member.password}
         given = {"bind": member.address, "port": member.port, "dir": member.name, **access, **options}
         lines = "".join(f"{name} {value}\n" for name, value in given.items())
         return [self.executable(member), member.put("redis.conf", lines)]

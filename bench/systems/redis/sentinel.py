@@ -157,6 +157,7 @@ def _sentinel(cluster: Monitored, member: Member) -> Options:
     first, quorum = cluster.one(SERVER), len(cluster.of(WATCHER)) // 2 + 1
     return {
         "sentinel monitor": f"{NAME} {first.address} {first.advertised['client']} {quorum}",
+        "sentinel auth-pass": f"{NAME} {member.password}",
         "sentinel down-after-milliseconds": f"{NAME} {milliseconds(cluster.settings.down_after_s)}",
         "sentinel failover-timeout": f"{NAME} {milliseconds(cluster.settings.failover_timeout_s)}",
         "sentinel announce-ip": member.address,

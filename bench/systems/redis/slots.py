@@ -61,7 +61,7 @@ async def move(slots: list[int], source: Member, target: Member) -> None:
             await _mark(giver, slot, "MIGRATING", taker_id, "not the owner")
             while keys := await giver.command("CLUSTER", "GETKEYSINSLOT", slot, BATCH):
                 # After a timeout both may have a key. The source has served it since, so its copy counts.
-                await giver.command(*migrate, "REPLACE", "KEYS", *keys)
+                await giver.command(*migrate, "REPLACE", "AUTH", target.password, "KEYS", *keys)
             for connection in (taker, giver):  # in this order, or each would redirect clients to the other
                 await connection.command("CLUSTER", "SETSLOT", slot, "NODE", taker_id)
             slots.pop()

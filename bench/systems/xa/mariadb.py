@@ -10,6 +10,14 @@ from ..declared import Member, Options, Program, found
 from .coordinator.branch import Unreachable
 from .coordinator.mariadb import MariaSession
 
+ACCESS = """\
+DELETE FROM mysql.global_priv WHERE User = '';
+UPDATE mysql.global_priv SET Priv = JSON_SET(Priv, '$.authentication_string', PASSWORD('{password}'))
+WHERE User = 'root';
+FLUSH PRIVILEGES;
+"""
+"""What the server runs before it accepts a connection. It is installed with several accounts that need no password."""
+
 
 class MariaProgram(Program):
     """Its options are those of its command line, without their dashes."""
@@ -33,6 +41,7 @@ class MariaProgram(Program):
         script = found("mariadb-install-db") or str(Path(self.path()).with_name("mariadb-install-db"))
         options = ["--no-defaults", f"--datadir={member.path}/data", "--auth-root-authentication-method=normal"]
         member.run(["env", f"TMPDIR={member.path}", script, *options])
+        member.put("access.sql", ACCESS.format(password=member.password))
 
     def command(self, member: Member, options: Options) -> list[str]:
         """The server."""
@@ -42,6 +51,7 @@ class MariaProgram(Program):
             "bind-address": member.address,
             "socket": "socket",  # within its data folder: the path of a socket has at most 107 characters
             "pid-file": member.path / "pid",
+            "init-file": member.path / "access.sql",
             **options,
         }
         return [self.path(), "--no-defaults", *(f"--{name}={value}" for name, value in given.items())]
@@ -49,7 +59,7 @@ class MariaProgram(Program):
     async def answers(self, member: Member) -> bool:
         """Whether it accepts a session."""
         try:
-            (await MariaSession.connect(member.port, 1.0)).close()
+            (await MariaSession.connect(member.port, 1.0, member.password)).close()
         except (OSError, Unreachable):
             return False
         return True

@@ -157,7 +157,7 @@ class XaCluster(Cluster[XaSettings]):
 
 
 async def _session(member: Member) -> Any:
-    return await SESSIONS[member.role.name].connect(member.port, START_S)
+    return await SESSIONS[member.role.name].connect(member.port, START_S, member.password)
 
 
 def _setup(cluster: XaCluster, member: Member) -> Options:

@@ -79,8 +79,9 @@ async def native(contest: Contest, seconds: int) -> Measured:
     """Start the servers, and load them with the native tool."""
     group: Any = await system_named(contest.system).start(description_of(contest.system).nodes, contest.settings)
     try:
-        ports = group.ports.values() if hasattr(group, "ports") else [each.port for each in group.member.values()]
-        job = Job([(LOOPBACK, port) for port in ports], contest.keys, contest.warmup_s, seconds)
+        members = list(group.member.values())
+        servers = [(LOOPBACK, each.port) for each in members]
+        job = Job(servers, contest.keys, contest.warmup_s, seconds, members[0].secrets)
         before = sum(group.cpu_s().values())
         ran = await asyncio.to_thread(contest.tool.run, job)
         spent = sum(group.cpu_s().values()) - before

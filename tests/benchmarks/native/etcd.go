@@ -3,16 +3,23 @@ package main
 
 import (
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"fmt"
+	"os"
 	"time"
 
 	"go.etcd.io/etcd/clientv3"
 )
 
 func main() {
+	own, err := tls.X509KeyPair([]byte(os.Getenv("CERTIFICATE")), []byte(os.Getenv("KEY")))
+	check(err)
+	secured := &tls.Config{Certificates: []tls.Certificate{own}, RootCAs: x509.NewCertPool()}
+	secured.RootCAs.AppendCertsFromPEM([]byte(os.Getenv("AUTHORITY")))
 	var connections []*clientv3.Client
 	for _, member := range members() {
-		connection, err := clientv3.New(clientv3.Config{Endpoints: []string{member}, DialTimeout: 5 * time.Second})
+		connection, err := clientv3.New(clientv3.Config{Endpoints: []string{member}, DialTimeout: 5 * time.Second, TLS: secured})
 		check(err)
 		connections = append(connections, connection)
 	}

@@ -12,6 +12,7 @@ from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
+from bench.systems.declared.roles import Secrets
 from bench.systems.postgres.program import POSTGRES
 from bench.systems.postgres.transactions import PUT
 from bench.systems.zookeeper.program import CLASSPATH
@@ -25,12 +26,13 @@ CLIENTS = 16
 
 
 class Job(NamedTuple):
-    """What a tool is to do; ``servers`` are host and port of each member."""
+    """What a tool is to do; ``servers`` are host and port of each member, and ``secrets`` let it in."""
 
     servers: Sequence[tuple[str, int]]
     keys: int
     warmup_s: int
     seconds: int
+    secrets: Secrets
 
 
 class Ran(NamedTuple):
@@ -75,9 +77,10 @@ def _redis(job: Job) -> Ran:
     host, port = job.servers[0]
     words = f"redis-benchmark -h {host} -p {port} -t set -c {CLIENTS} -r {job.keys} -d 16 --csv -n".split()
     first, pattern = 20_000, r'"SET","([\d.]+)"'
-    count = round(job.seconds * _number(pattern, _output([*words, str(first)])[0]))
-    text, cpu_s = _output(command := [*words, str(count)])
-    return Ran(command, _number(pattern, text), cpu_s / count, first + count)
+    login = [words[0], "-a", job.secrets.password]  # it reads no variable; the server lives for seconds
+    count = round(job.seconds * _number(pattern, _output([*login, *words[1:], str(first)])[0]))
+    text, cpu_s = _output([*login, *words[1:], str(count)])
+    return Ran([*words, str(count)], _number(pattern, text), cpu_s / count, first + count)
 
 
 def _pgbench() -> str | None:
@@ -93,8 +96,9 @@ def _postgres(job: Job) -> Ran:
     script.write_text(f"\\set key random(0, {job.keys - 1})\n\\set value random(1, 1000000)\n{statement};\n")
     options = f"-h {host} -p {port} -U postgres -n -M prepared -c {CLIENTS} -f {_short(script)} -T".split()
     processed, program = r"actually processed: (\d+)", str(_pgbench())
-    first = _number(processed, _output([program, *options, str(job.warmup_s), "postgres"])[0])
-    text, cpu_s = _output([program, *options, str(job.seconds), "postgres"])
+    output = partial(_output, PGPASSWORD=job.secrets.password)
+    first = _number(processed, output([program, *options, str(job.warmup_s), "postgres"])[0])
+    text, cpu_s = output([program, *options, str(job.seconds), "postgres"])
     count = _number(processed, text)
     return Ran(
         ["pgbench", *options, str(job.seconds), "postgres"],
@@ -126,19 +130,24 @@ def _build_java() -> str | None:
     return None
 
 
-def _ours(program: Sequence[str], job: Job) -> Ran:
+def _ours(program: Sequence[str], job: Job, **variables: str) -> Ran:
     """One of the programs in this folder."""
     servers = ",".join(f"{host}:{port}" for host, port in job.servers)
     flags = f"-servers {servers} -clients {CLIENTS} -keys {job.keys} -warmup {job.warmup_s} -seconds {job.seconds}"
-    rate, cpu_s, operations = _output(command := [*program, *flags.split()])[0].split()
+    rate, cpu_s, operations = _output(command := [*program, *flags.split()], **variables)[0].split()
     return Ran(command, float(rate), float(cpu_s), int(operations))
+
+
+def _etcd(job: Job) -> Ran:
+    authority, key, certificate = (part.decode() for part in job.secrets.client)
+    return _ours([_short(BUILD / "etcd")], job, AUTHORITY=authority, KEY=key, CERTIFICATE=certificate)
 
 
 REDIS_BENCHMARK = Tool(lambda: None if shutil.which("redis-benchmark") else "Debian's package redis-tools", _redis)
 PGBENCH = Tool(lambda: None if _pgbench() else "Debian's package postgresql", _postgres)
 CLIENTV3 = Tool(
     partial(_build_go, "etcd", "go.etcd.io/etcd/clientv3", "golang-etcd-server-dev"),
-    partial(_ours, [_short(BUILD / "etcd")]),
+    _etcd,
 )
 NATS_GO = Tool(
     partial(_build_go, "nats", "github.com/nats-io/nats.go", "golang-github-nats-io-go-nats-dev"),

@@ -39,17 +39,17 @@ def errors() -> tuple[type[Exception], ...]:
     return OSError, asyncpg.PostgresError, asyncpg.InterfaceError, asyncpg.InternalClientError
 
 
-async def connect(port: int, host: str = HOST) -> Any:
-    """A new connection."""
+async def connect(port: int, host: str = HOST, password: str | None = None) -> Any:
+    """A new connection. A service gives no password, because asyncpg finds it in ``PGPASSWORD``."""
     import asyncpg
 
-    return await asyncpg.connect(host=host, port=port, timeout=CONNECT_S, **LOGIN)
+    return await asyncpg.connect(host=host, port=port, password=password, timeout=CONNECT_S, **LOGIN)
 
 
 @asynccontextmanager
-async def session(port: int) -> AsyncIterator[Any]:
+async def session(port: int, password: str | None = None) -> AsyncIterator[Any]:
     """A connection that is dropped at the end, without waiting for a server that may be stopped."""
-    connection = await connect(port)
+    connection = await connect(port, password=password)
     try:
         yield connection
     finally:

@@ -1,11 +1,13 @@
 """The process of a coordinator: ``python -m bench.systems.xa.coordinator SETUP``, where ``SETUP`` is JSON.
 
-Clients send a request and wait for its answer, each as MessagePack behind its length in four bytes.
+Clients send a request and wait for its answer, each as MessagePack behind its length in four bytes. The password of
+both databases is in ``PGPASSWORD``.
 """
 
 from __future__ import annotations
 
 import asyncio
+import os
 import sys
 from functools import partial
 from pathlib import Path
@@ -66,7 +68,7 @@ async def main(setup: Setup) -> None:
     """See the module."""
     patience_s = setup.settings.patience_s
     databases = {
-        name: Database(name, partial(SESSIONS[name].connect, port, patience_s))
+        name: Database(name, partial(SESSIONS[name].connect, port, patience_s, os.environ["PGPASSWORD"]))
         for name, port in setup.databases.items()
     }
     log = DecisionLog(Path(setup.log))

@@ -21,8 +21,8 @@ class BrokerSession:
         self._name: str | None = None
 
     @classmethod
-    async def connect(cls, port: int, patience_s: float) -> BrokerSession:
-        """A new session.
+    async def connect(cls, port: int, patience_s: float, password: str = "") -> BrokerSession:
+        """A new session. The broker has no logins, so it ignores the databases' password.
 
         Raises:
             Unreachable: there is none to be had.

@@ -26,7 +26,7 @@ class MariaSession:
         self._prepared = False
 
     @classmethod
-    async def connect(cls, port: int, patience_s: float) -> MariaSession:
+    async def connect(cls, port: int, patience_s: float, password: str) -> MariaSession:
         """A new session, which waits no longer for locks than its client for an answer (in whole seconds).
 
         Raises:
@@ -41,8 +41,8 @@ class MariaSession:
         )
         try:
             connection = await asyncmy.connect(
-                host="127.0.0.1", port=port, user="root", autocommit=True, connect_timeout=patience_s,
-                init_command=settings,
+                host="127.0.0.1", port=port, user="root", password=password, autocommit=True,
+                connect_timeout=patience_s, init_command=settings,
             )  # fmt: skip
         except (OSError, TimeoutError, RuntimeError, MySQLError) as error:
             raise Unreachable(f"MariaDB: {error or 'no answer'}") from None

@@ -20,7 +20,7 @@ class PostgresSession:
         self._prepared = False
 
     @classmethod
-    async def connect(cls, port: int, patience_s: float) -> PostgresSession:
+    async def connect(cls, port: int, patience_s: float, password: str) -> PostgresSession:
         """A new session, which waits no longer for locks than its client for an answer.
 
         Raises:
@@ -31,8 +31,8 @@ class PostgresSession:
         settings = {"lock_timeout": f"{patience_s * 1000:.0f}"}
         connection = await _asked(
             asyncpg.connect(
-                host="127.0.0.1", port=port, user="postgres", database="postgres", timeout=patience_s,
-                server_settings=settings, ssl=False, direct_tls=False, target_session_attrs="any",
+                host="127.0.0.1", port=port, user="postgres", password=password, database="postgres",
+                timeout=patience_s, server_settings=settings, ssl=False, direct_tls=False, target_session_attrs="any",
             )
         )  # fmt: skip
         return cls(connection)

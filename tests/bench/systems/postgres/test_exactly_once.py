@@ -15,10 +15,9 @@ from bench.faults.notation import parse_fault
 from bench.run import prepare, run_trial
 from bench.systems import system_named
 from bench.systems.declared.description import Surroundings
-from bench.systems.postgres.application import DATABASE, DATABASE_ROLE
+from bench.systems.postgres.application import DATABASE_ROLE
 from bench.systems.postgres.outbox import DECLARED, EVENT, OutboxSettings
 from bench.systems.postgres.services.charges import HEADER
-from bench.systems.postgres.services.database import session
 from bench.systems.postgres.services.relay import MARK, READS
 from bench.trial import Trial
 from bench.workload.spec import Workload
@@ -46,7 +45,7 @@ async def running(name: str, **settings: Any) -> AsyncIterator[tuple[Any, Any, A
     group = await system.start(system.nodes, {"request_timeout_s": 10.0} | settings)
     client = await group.client(0)
     try:
-        async with asyncio.timeout(90), session(group.one(DATABASE).port) as database:
+        async with asyncio.timeout(90), group.session() as database:
             yield group, client, database
     finally:
         await client.close()
@@ -159,7 +158,7 @@ def test_a_cursor_skips_and_xmin_swaps_and_stalls() -> None:
     async def play() -> dict[str, str]:
         group = await replace(DECLARED, roles=lambda *_: [database]).start(OutboxSettings(), 1, Surroundings())
         try:
-            async with session(group.one(DATABASE).port) as slow, session(group.one(DATABASE).port) as quick:
+            async with group.session() as slow, group.session() as quick:
                 return {reads: await _interleaved(reads, slow, quick) for reads in READS}
         finally:
             await group.close()

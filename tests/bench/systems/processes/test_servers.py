@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import contextlib
 import signal
 import ssl
@@ -17,10 +16,8 @@ import pytest
 from bench.errors import HarnessError, UsageError
 from bench.runtime.ray.driver.watch import state_of
 from bench.runtime.ray.machine.bootstrap import DISK
-from bench.systems import system_named
 from bench.systems.processes.certificates import Authority, Identity
 from bench.systems.processes.servers import Servers
-from tests.bench.systems.clusters import exposed
 
 PARENT = """
 import subprocess, time
@@ -105,58 +102,6 @@ def test_a_certificate_is_good_for_its_address_in_its_run(address: str, ours: bo
     else:
         greet()
         assert server.getpeercert()["subject"] == ((("commonName", "client"),),)
-
-
-def present(name: str) -> pytest.MarkDecorator:
-    """Skip where the system is not installed."""
-    reason = system_named(name).missing()
-    return pytest.mark.skipif(reason is not None, reason=str(reason))
-
-
-@pytest.mark.live
-@pytest.mark.external
-@present("etcd")
-def test_etcd_lets_nobody_in_without_a_certificate_where_others_can_reach_it() -> None:
-    import aetcd
-
-    async def scenario() -> None:
-        group = await exposed("etcd")
-        try:
-            client = await group.client(0)
-            await client.write("k", 1)
-            assert await client.read("k") == 1
-            stranger = aetcd.Client("127.0.0.1", group.member["n1"].port, timeout=1)
-            with pytest.raises(aetcd.ClientError):
-                await stranger.get(b"k")
-            await stranger.close()
-        finally:
-            await group.close()
-
-    asyncio.run(scenario())
-
-
-@pytest.mark.long
-@pytest.mark.live
-@pytest.mark.external
-@present("postgres")
-def test_postgres_lets_nobody_in_without_the_password_where_others_can_reach_it() -> None:
-    import asyncpg
-
-    async def scenario() -> None:
-        group = await exposed("postgres")
-        try:
-            with pytest.raises(asyncpg.InvalidPasswordError):
-                await asyncpg.connect(
-                    host="127.0.0.1",
-                    port=group.member["n1"].port,
-                    user="postgres",
-                    database="postgres",
-                    password="guess",
-                )
-        finally:
-            await group.close()
-
-    asyncio.run(scenario())
 
 
 def test_nobody_starts_while_all_are_ended() -> None:

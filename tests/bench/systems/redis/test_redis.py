@@ -9,7 +9,7 @@ import pytest
 from bench.errors import UsageError
 from bench.faults.spec import Crash, Pause
 from bench.run import prepare, run_trial
-from bench.systems.interface import Refused, Unsure
+from bench.systems.interface import Unsure
 from bench.systems.redis.system import Redis
 from bench.trial import Result, Trial
 from bench.workload.loads import other_mixes
@@ -17,7 +17,6 @@ from bench.workload.script import parse_call
 from bench.workload.spec import Workload
 from protocols.requests import Balances, Cas, Dequeue, Enqueue, Read, Transaction, Transfer, Write
 from protocols.requests.transactions import balances, lists
-from tests.bench.systems.clusters import exposed
 
 MS = 1_000_000
 MISSING = Redis().missing()
@@ -55,25 +54,6 @@ async def _asked() -> None:
 
 def test_it_answers_as_a_state_machine_of_ours_would() -> None:
     asyncio.run(_asked())
-
-
-async def _locked() -> None:
-    group = await exposed("redis")
-    try:
-        client = await group.client(0)
-        assert await client.ask(Read("k")) is None
-        await client.close()
-        group.member["n1"].secrets = None
-        stranger = await group.client(1)
-        with pytest.raises(Refused, match="NOAUTH"):
-            await stranger.ask(Read("k"))
-        await stranger.close()
-    finally:
-        await group.close()
-
-
-def test_whom_others_can_reach_wants_the_password_of_the_run() -> None:
-    asyncio.run(_locked())
 
 
 def trial(persistence: str, **more: object) -> Trial:

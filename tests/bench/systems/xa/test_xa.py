@@ -13,7 +13,7 @@ from bench.faults.notation import parse_fault
 from bench.run import prepare, run_trial
 from bench.systems.interface import Refused
 from bench.systems.programs.brokers import ACTIVEMQ
-from bench.systems.xa.system import SESSIONS, Xa, XaCluster, in_doubt, receipts
+from bench.systems.xa.system import Xa, XaCluster, _session, in_doubt, receipts
 from bench.trial import Trial
 from bench.workload.loads import other_mixes
 from bench.workload.spec import Workload
@@ -51,7 +51,7 @@ async def _left(group: XaCluster, name: str, sides: Sequence[str]) -> None:
     """Prepare a transfer of 30 from a0 to a1, as a coordinator would, and leave it."""
     for member in sides:
         key, value = {"n2": ("a0", 70), "n3": ("a1", 130)}[member]
-        session = await SESSIONS[group.member[member].role.name].connect(group.member[member].port, 5.0)
+        session = await _session(group.member[member])
         await session.begin(name)
         await session.read([key], "UPDATE")
         await session.write({key: value.to_bytes(8, "big")})
