@@ -17,6 +17,7 @@ from typing import Any
 
 import xxhash
 
+from .hidden import hide_in_command
 from .platforms import cpu_model, visible_cores
 from .uris import redacted
 from .version import __version__
@@ -131,7 +132,7 @@ def _shown(argv: Sequence[str]) -> list[str]:
         first = program.name
     if first.startswith((".venv/", "bench/__main__")) or program.name == "bench":
         first = "bench"
-    words = ["***" if before == "--password" else word for before, word in pairwise(argv)]
+    words = ["***" if before == "--password" else word for before, word in pairwise(hide_in_command(argv))]
     return [first, *("--password=***" if word.startswith("--password=") else redacted(word) for word in words)]
 
 

@@ -35,6 +35,14 @@ def pytest_configure(config: pytest.Config) -> None:
     config.pluginmanager.import_plugin("tests.reruns")
 
 
+@pytest.fixture(scope="session", autouse=True)
+def _own_secrets(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
+    """Tests neither read nor write the user's token and key."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("XDG_STATE_HOME", str(tmp_path_factory.mktemp("state")))
+        yield
+
+
 @pytest.fixture(scope="session")
 def ray_session() -> Iterator[Any]:
     """The one live session of a test run; its processes are used by one trial after the other."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 import click
 
 from .. import limits, waiting
+from ..hidden import hide, hide_parameter
 from ..options import EXPLAIN_HELP, NUMBER, SHARE, SIZE, SIZE_PER_SECOND, F, option
 
 TRIAL, LOAD, NETWORK, FAULTS, OUTPUT = "Trial", "Load", "Network", "Faults", "Output"
@@ -44,7 +45,14 @@ _OPTIONS = (
         metavar="TIME",
         help="Time allowed for recovery after all faults are healed.  [default: 10, or as needed]",
     ),
-    option(TRIAL, "--param", multiple=True, metavar="NAME=VALUE", help="A parameter of the protocol; repeatable."),
+    option(
+        TRIAL,
+        "--param",
+        multiple=True,
+        callback=lambda context, option, texts: tuple(map(hide_parameter, texts)),
+        metavar="NAME=VALUE",
+        help="A parameter of the protocol; repeatable.",
+    ),
     option(
         TRIAL,
         "--mutant",
@@ -279,7 +287,14 @@ _OPTIONS = (
         help="A Maelstrom node to run as each server. --workload then takes Maelstrom's names.  [default: none]",
     ),
     option(PROGRAM, "--args", metavar="TEXT", help="Its arguments, as in a shell.  [default: none]"),
-    option(PROGRAM, "--env", multiple=True, metavar="NAME=VALUE", help="An environment variable for it; repeatable."),
+    option(
+        PROGRAM,
+        "--env",
+        multiple=True,
+        metavar="NAME=VALUE",
+        callback=lambda context, option, texts: tuple(map(hide, texts)),
+        help="An environment variable for it, whose value is not stored; repeatable. NAME alone passes on your own.",
+    ),
     option(
         PROGRAM, "--with", "files", multiple=True, metavar="PATH", help="A file or folder that it needs; repeatable."
     ),

@@ -11,8 +11,9 @@ from ..options import option, verb
 HELP = """Ask questions in a browser, and read the runs of FOLDER (default: runs) and their reports.
 
 Each question of bench ask has a form, whose answer is stored in FOLDER. The server listens on this machine only
-(127.0.0.1) and shows no file outside FOLDER. A missing report is made when it is opened, and that of a running sweep
-shows the trials so far. Ctrl-C ends the server and the questions that it is answering.
+(127.0.0.1), requires the token in the address that it prints, and shows no file outside FOLDER. A missing report is
+made when it is opened, and that of a running sweep shows the trials so far. Ctrl-C ends the server and the questions
+that it is answering.
 
 \b
 Examples:
@@ -46,7 +47,7 @@ def command(folder: Path | None, port: int, read_only: bool) -> int:
         raise UsageError(f"--port {port} is out of range: 0 to 65535")
     shown = (root, load, command_of, study_page)
     with Server(Site(*shown), port) if read_only else AskingServer(AskingSite(*shown), port) as server:
-        click.echo(f"{root} at {server.address} (Ctrl-C ends)")
+        click.echo(f"{root} at {server.address()} (Ctrl-C ends)")
         try:
             server.serve_forever(poll_interval=0.2)
         except KeyboardInterrupt:

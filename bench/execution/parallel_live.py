@@ -20,10 +20,12 @@ import msgspec
 from .. import run
 from ..bundle.contents import Bundle
 from ..errors import HarnessError, UsageError
+from ..hidden import remember
 from ..runtime import gcs, receiving
 from ..runtime.joining import join
 from ..trial import Floor, Trial
 from ..trial.demand import NOTHING, Demand
+from ..trial.programs import hidden_values
 from .executor import RETRIES, Answer, Done, Executor, Lost, Tag
 from .lane_limit import limit_reached, most_lanes
 from .live import LiveTrials, needs_ray, run_granted
@@ -64,12 +66,16 @@ def way_to(trials: LiveTrials) -> Way | None:
 
 
 class Order(msgspec.Struct, frozen=True):
-    """A trial for a lane, with the Ray node of each CPU that is reserved for it, and those known to be lost."""
+    """A trial for a lane, with the Ray node of each CPU that is reserved for it, and those known to be lost.
+
+    ``hidden`` has the values of a program's variables, which the trial itself does not hold.
+    """
 
     trial: Trial
     machines: tuple[str, ...] = ()
     floor: Floor | None = None
     lost: frozenset[str] = frozenset()
+    hidden: dict[str, str] = {}
 
 
 def _lane(pipe: Connection, way: Way | None, entry: str, bundle: bytes) -> None:
@@ -91,6 +97,7 @@ def _lane(pipe: Connection, way: Way | None, entry: str, bundle: bytes) -> None:
                 pipe.send((signed(run_one(order.trial, entry)), False, set()))
                 continue
             session.pool.lost.update(order.lost)
+            remember(order.hidden)
             result = run_granted(session, order.trial, entry, order.machines, order.floor)
             if result.cpus is not None:
                 result = msgspec.structs.replace(result, cpus=msgspec.structs.replace(result.cpus, side_by_side=True))
@@ -248,7 +255,7 @@ class Lanes(Executor):
         order = Order(job.trial)
         if self._trials is not None:
             lost = frozenset(self._trials.session.reservations.lost)
-            order = Order(job.trial, machines, self._floors[_floor_key(job.trial)], lost)
+            order = Order(job.trial, machines, self._floors[_floor_key(job.trial)], lost, hidden_values(job.trial))
         with suppress(OSError):  # collect notices that it has died
             pipe.send_bytes(msgspec.json.encode(order))
 

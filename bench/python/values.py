@@ -9,20 +9,23 @@ from typing import Any
 
 from .. import limits
 from ..errors import UsageError
+from ..hidden import hide, hide_parameter
 from ..units import format_duration
 
 _TIMES = ("duration", "warmup", "liveness", "nemesis_interval", "nemesis_length", "clock_offset")
 _NUMBERS = ("value_bytes", "bandwidth", "write_share", "conflict_share", "insert_share")
 """Numbers that may also be given as they are typed, such as ``"1KiB"``."""
 REGIONS = ("server_regions", "client_regions")
-_REPEATED = ("fault", "faults", "param", "env", "files")
+_REPEATED = ("fault", "faults", "files")
 
 
 def as_typed(name: str, value: Any) -> Any:
     """A value as it would be typed."""
     limits.check_depth(value, name)
-    if name in ("param", "env") and isinstance(value, Mapping):
-        return tuple(f"{key}={param_text(each)}" for key, each in value.items())
+    if name in ("param", "env"):
+        if isinstance(value, Mapping):
+            value = [f"{key}={param_text(each)}" for key, each in value.items()]
+        return tuple((hide if name == "env" else hide_parameter)(str(each)) for each in axis_values(name, value))
     if name == "nemesis" and isinstance(value, bool | list | tuple):
         return {True: "general", False: "none"}[value] if isinstance(value, bool) else ",".join(value)
     if name == "mix" and isinstance(value, Mapping):

@@ -4,6 +4,7 @@ What keeps it so:
 
 - The socket is bound to 127.0.0.1. A page elsewhere that makes its name resolve to it (DNS rebinding) is refused by its
   ``Host`` header, and any other by ``Origin`` and ``Sec-Fetch-Site``.
+- Other users of the machine lack the token. It is in the printed address, and from then on in a cookie.
 - ``GET`` and ``HEAD`` only; nothing on disk changes. :mod:`bench.advisor.serve` adds the forms, which write answers.
 - An address is split and unquoted once; ``..``, hidden names and anything with a backslash or a NUL are refused. Files
   are opened part by part below the folder without following links.
@@ -16,7 +17,9 @@ from __future__ import annotations
 import base64
 import functools
 import hashlib
+import hmac
 import os
+import re
 import stat
 import threading
 import traceback
@@ -29,12 +32,15 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import quote, unquote_to_bytes
 
+from .. import private
 from ..errors import UsageError
 from ..results.answer import ANSWER
 from . import answer, index, violations
 from .render import HOME
 
 LOOPBACK = "127.0.0.1"
+TOKEN_FILE = "serve-token"
+TOKEN_IN_QUERY = re.compile(r"(?<=[?&])token=([^&#]*)&?")
 TYPES = {
     ".json": "application/json",
     ".parquet": "application/vnd.apache.parquet",
@@ -250,6 +256,8 @@ class Handler(BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
     timeout = 15
     site: Site
+    token: str
+    _cookie = ""
 
     def do_GET(self) -> None:
         """A page, or a file."""
@@ -278,6 +286,7 @@ class Handler(BaseHTTPRequestHandler):
         try:
             self._check_host()
             self._check_origin()
+            self._check_token()
             respond(*parts_of(self.path))
         except _Moved as moved:
             self._send(HTTPStatus.MOVED_PERMANENTLY, HTML, b"", {"Location": moved.to})
@@ -314,6 +323,17 @@ class Handler(BaseHTTPRequestHandler):
         if self.headers.get_all("Origin", ours if reading else []) != ours or not (own or linked):
             raise Refused(HTTPStatus.FORBIDDEN, "Requests from other origins are refused.")
 
+    def _check_token(self) -> None:
+        """A token in the address is moved into a cookie. Cookies ignore ports, so its name has the port."""
+        name = f"quorumbench-{self.headers['Host'].strip().partition(':')[2]}"
+        cookies = [each.strip().partition("=") for each in self.headers.get("Cookie", "").split(";")]
+        given = [*TOKEN_IN_QUERY.findall(self.path), *(value for key, _, value in cookies if key == name)]
+        if not any(hmac.compare_digest(each.encode(), self.token.encode()) for each in given):
+            raise Refused(HTTPStatus.FORBIDDEN, "Open the address that bench serve has printed, with its token.")
+        self.path, in_address = TOKEN_IN_QUERY.subn("", self.path)
+        if in_address:
+            self._cookie = f"{name}={self.token}; Path=/; HttpOnly; SameSite=Lax"
+
     def _found(self, names: list[str], folder: bool) -> tuple[str, bytes]:
         if not names:
             return HTML, self.site.index()
@@ -333,6 +353,8 @@ class Handler(BaseHTTPRequestHandler):
         own = {"Content-Security-Policy": policy(), "Content-Type": kind, "Content-Length": str(len(body))}
         if self.close_connection:
             own["Connection"] = "close"
+        if self._cookie:
+            own["Set-Cookie"], self._cookie = self._cookie, ""
         for name, value in (HEADERS | own | (more or {})).items():
             self.send_header(name, value)
         self.end_headers()
@@ -360,15 +382,15 @@ class Server(ThreadingHTTPServer):
         Raises:
             UsageError: the port is taken, or not for everybody.
         """
+        self.token = private.secret(TOKEN_FILE)
         try:
-            super().__init__((LOOPBACK, port), type("SiteHandler", (handler,), {"site": site}))
+            super().__init__((LOOPBACK, port), type("SiteHandler", (handler,), {"site": site, "token": self.token}))
         except OSError as error:
             why = (
                 "is taken" if isinstance(error, OSError) and error.errno == 98 else f"cannot be used: {error.strerror}"
             )
             raise UsageError(f"port {port} {why}: give another with --port, or 0 for any that is free") from None
 
-    @property
-    def address(self) -> str:
-        """For the browser."""
-        return f"http://{LOOPBACK}:{self.server_address[1]}/"
+    def address(self, page: str = "") -> str:
+        """The address of a page for the browser, with the token."""
+        return f"http://{LOOPBACK}:{self.server_address[1]}/{page}?token={self.token}"

@@ -13,6 +13,7 @@ from ..execution.preloads import simulated_preload_s, without_long_preload
 from ..execution.runner import estimate_live_s
 from ..execution.worker import ENTRY, THEN, run_one
 from ..faults.notation import tag_of
+from ..hidden import hide_in_line, why_another
 from ..provenance import ROOT
 from ..results.files import check_ours
 from ..results.grid import Cell, Point
@@ -86,10 +87,10 @@ def check_resumed(folder: Path | None, name: str, fixed: str) -> None:
         return
     check_ours(folder, "sweep.json")
     before = RunFolder(folder).description()
-    if before is not None and before.name == name and before.fixed != fixed:
+    if before is not None and before.name == name and (began := hide_in_line(before.fixed)) != fixed:
         raise UsageError(
-            f"{shown(folder)} holds trials with {before.fixed or 'no options'}, not with {fixed or 'no options'}: "
-            "give the same to resume it, or another folder with --out"
+            f"{shown(folder)} holds trials with {began or 'no options'}, not with {fixed or 'no options'}: "
+            f"give the same to resume it, or another folder with --out{why_another(began, fixed)}"
         )
 
 

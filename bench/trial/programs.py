@@ -10,6 +10,7 @@ from typing import Annotated, Literal
 from protocols.parameters import Delay, Parameters, Seconds, Share, Within
 from protocols.registry import MODULES
 
+from ..hidden import values_of
 from ..workload.maelstrom import MAX_TXN_LENGTH, MAX_WRITES_PER_KEY
 from . import Trial
 
@@ -32,7 +33,8 @@ class ProgramSettings(Parameters, frozen=True, kw_only=True):
     Attributes:
         bin: The program (``--bin``): a file, or the name of one on each host's PATH.
         args: Its arguments, split as a shell would (``--args``).
-        env: Further environment variables, as NAME=VALUE with blanks between them (``--env``).
+        env: Further environment variables, as NAME=VALUE with blanks between them (``--env``). A value that
+            is not swept is stored as a fingerprint.
         files: Files and folders that are sent to other hosts with the program, with blanks between them (``--with``).
         first_node: The number in the name of the first server.
         node_names: The name of each server, with commas between them. Empty: n and consecutive numbers.
@@ -120,6 +122,11 @@ def is_program(protocol: str) -> bool:
 def settings_of(trial: Trial) -> ProgramSettings:
     """The settings of a program's trial that has been validated."""
     return ProgramSettings(**trial.params)
+
+
+def hidden_values(trial: Trial) -> dict[str, str]:
+    """See :func:`bench.hidden.values_of`; nothing for a trial that is not a program's."""
+    return values_of(settings_of(trial).environment) if is_program(trial.protocol) else {}
 
 
 def server_names(trial: Trial) -> tuple[str, ...]:

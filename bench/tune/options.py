@@ -15,6 +15,7 @@ from ..bundle import families
 from ..durations import Durations, FromFile
 from ..durations.settings import echo, given, read_lines
 from ..errors import UsageError, unknown_name
+from ..hidden import hide_in_line, why_another
 from ..network.chosen import EVEN
 from ..platforms import require_linux
 from ..results.files import check_ours
@@ -260,8 +261,10 @@ def begun(study: Study, options: TuneOptions) -> StudyResult | None:
     if before.name != study.name:
         raise UsageError(f"{_place(options)} holds the study {before.name}: give another folder with --out")
     # Up to release 0.4.0, the command named a Family object, where it now names its file.
-    if study.command not in (before.command, shlex.join(map(families.typed, shlex.split(before.command)))):
-        raise UsageError(f"{_place(options)} began as bench tune {before.command}: give another folder with --out")
+    began = hide_in_line(before.command)
+    if study.command not in (began, shlex.join(map(families.typed, shlex.split(began)))):
+        why = why_another(began, study.command)
+        raise UsageError(f"{_place(options)} began as bench tune {began}: give another folder with --out{why}")
     return before
 
 

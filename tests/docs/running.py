@@ -123,6 +123,8 @@ class Shell:
             install(self.folder, self.folder / ".site")  # as pip would, without a build
         elif command.startswith(("ray start --head", "ray get-auth-token --generate")):
             self.start_ray()  # Raylets has a token of its own, and its heads contact nothing outside.
+        elif "~/ray_bootstrap_config.yaml" in words:
+            pass  # it would write into the real HOME, and the head of Raylets does not need the file
         elif words[:2] == ["bench", "serve"]:
             return self._serve(words)
         elif self.in_process and words[0] == "bench" and not set(command) & set("*$|"):
@@ -146,7 +148,7 @@ class Shell:
             assert server.stdout is not None
             said = server.stdout.readline()
             try:
-                if address := re.search(r"http://127\.0\.0\.1:\d+", said):
+                if address := re.search(r"http://127\.0\.0\.1:\S+", said):
                     urllib.request.build_opener(urllib.request.ProxyHandler({})).open(address[0], timeout=60).close()
             finally:
                 server.send_signal(signal.SIGINT)

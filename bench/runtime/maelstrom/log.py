@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
+
+from ...hidden import masked
 
 LAST_LINES, LINE = 10, 300
 """How many lines an error quotes, and how many characters of each."""
@@ -14,9 +16,13 @@ LONGEST = 64
 
 
 class Log:
-    """A log of at most ``limit`` bytes, a quarter of them from its beginning. The rest is left out of its middle."""
+    """A log of at most ``limit`` bytes, a quarter of them from its beginning. The rest is left out of its middle.
 
-    def __init__(self, limit: int = 1_000_000) -> None:
+    Values of ``hidden`` (:mod:`bench.hidden`) are masked when the log is read, because a write may end inside one.
+    """
+
+    def __init__(self, limit: int = 1_000_000, hidden: Mapping[str, str] | None = None) -> None:
+        self._hidden = hidden or {}
         self._head_limit, self._tail_limit = limit // 4, limit - limit // 4
         self._head = bytearray()
         self._tail = bytearray()
@@ -42,10 +48,10 @@ class Log:
 
     def last_lines(self) -> tuple[str, ...]:
         """The end of the program's stderr."""
-        lines = self._stderr.decode(errors="replace").rstrip().splitlines()[-LAST_LINES:]
+        lines = masked(self._stderr, self._hidden).decode(errors="replace").rstrip().splitlines()[-LAST_LINES:]
         return tuple(line[:LINE] + " ..." * (len(line) > LINE) for line in lines)
 
     def whole(self) -> bytes:
         """All that was kept."""
         gap = f"\n[{self._omitted:,} bytes are left out; --log-mb keeps more]\n".encode() if self._omitted else b""
-        return bytes(self._head + gap + self._tail)
+        return masked(bytes(self._head + gap + self._tail), self._hidden)

@@ -7,7 +7,7 @@ from ...errors import UsageError
 from ...faults.notation import format_fault, tag_of
 from ...faults.targets import WORDS
 from ...trial import Trial
-from ...trial.programs import NOT_SIMULATED, server_names, settings_of
+from ...trial.programs import NOT_SIMULATED, hidden_values, server_names, settings_of
 from ...workload.maelstrom import PREFIX, ListAppend
 from . import services
 from .family import OWN_DISK_OR_CLOCK
@@ -17,7 +17,7 @@ KAFKA = PREFIX + "kafka"
 
 
 def check(trial: Trial) -> None:
-    """Raise :class:`UsageError` for the first thing in the trial that does not apply, or if a file is missing."""
+    """Raise :class:`UsageError` for the first thing in the trial that does not apply, or is missing."""
     if trial.runtime != "ray":
         raise UsageError(f"{NOT_SIMULATED}: use --runtime ray")
     if trial.trace:
@@ -42,6 +42,7 @@ def check(trial: Trial) -> None:
 
         consistency.refuse_on_lists(settings_of(trial).levels)
     manifest_of(trial.params)
+    hidden_values(trial)
 
 
 def own(kind: str) -> str:

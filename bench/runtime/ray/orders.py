@@ -107,6 +107,7 @@ class Plan(msgspec.Struct, frozen=True):
         unchecked: with ``early``, switch off the assertion that would notice it at once.
         services: nodes that are neither servers nor clients. Their links have the latency of servers.
         command: starts a user's program on this host's machine.
+        hidden: the values of its variables, by the fingerprints that the trial has in their place.
         predecessor: the pid of a process that still has these nodes' disks, and is about to be killed; 0 if none has.
     """
 
@@ -128,6 +129,7 @@ class Plan(msgspec.Struct, frozen=True):
     unchecked: bool = False
     services: tuple[str, ...] = ()
     command: tuple[str, ...] = ()
+    hidden: dict[str, str] = {}
     predecessor: int = 0
 
     @property

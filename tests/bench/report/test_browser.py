@@ -356,9 +356,9 @@ def test_the_index_and_what_is_served(tab: Page, sweep_page: Path, trial_page: P
         thread.start()
         try:
             tab.look()
-            for path in ("", "sweep/", "trial/#violation-1"):
+            for path, part in (("", ""), ("sweep/", ""), ("trial/", "#violation-1")):
                 tab.open("about:blank")
-                tab.open(server.address + path)
+                tab.open(server.address(path) + part)
                 assert tab.seen.complaints == []
                 asked = [each for each in tab.seen.requests if not each.startswith("data:")]
                 assert all(each.startswith(server.address) for each in asked)
@@ -406,7 +406,7 @@ def test_a_script_in_the_files_of_a_run_does_not_run(tab: Page, sweep_page: Path
         try:
             tab.look()
             for name in ("sweep", "written"):
-                tab.open(server.address + name + "/")
+                tab.open(server.address(f"{name}/"))
                 assert tab.run("document.title") == "Which is <better>?"
                 assert any("Content Security Policy" in each for each in tab.seen.complaints)
                 assert tab.run("document.querySelectorAll('[data-for=table-cells] select').length") == 3

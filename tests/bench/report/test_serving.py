@@ -38,13 +38,14 @@ class Answer:
 class Client:
     port: int
     root: Path
+    token: str
 
     def ask(self, path: str, method: str = "GET", host: str | None = None, **headers: str) -> Answer:
         """One request, its path sent as it is."""
         connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=60)
         connection.putrequest(method, path, skip_host=True, skip_accept_encoding=True)
         connection.putheader("Host", f"127.0.0.1:{self.port}" if host is None else host)
-        for name, value in headers.items():
+        for name, value in ({"Cookie": f"quorumbench-{self.port}={self.token}"} | headers).items():
             connection.putheader(name, value)
         connection.endheaders()
         answer = connection.getresponse()
@@ -95,7 +96,7 @@ def fixture_client(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Client]
     thread = threading.Thread(target=server.serve_forever, kwargs={"poll_interval": 0.05})
     thread.start()
     try:
-        yield Client(int(server.server_address[1]), root)
+        yield Client(int(server.server_address[1]), root, server.token)
     finally:
         server.shutdown()
         thread.join()
@@ -258,6 +259,22 @@ def test_a_run_is_one_row_with_its_verdict_and_harm(client: Client, tmp_path: Pa
 def test_localhost_is_ours(client: Client) -> None:
     assert client.ask("/", host=f"localhost:{client.port}").status == 200
     assert client.ask("/", host=f"LOCALHOST:{client.port}").status == 200
+
+
+@pytest.mark.parametrize(
+    "path", ["/", "/a%20sweep/", "/a%20sweep/sweep.json", "/missing/", "/?token=", "/?token=%C3%A9"]
+)
+def test_nothing_is_shown_without_the_token(client: Client, path: str) -> None:
+    for cookie in ("", f"quorumbench-{client.port}={'0' * len(client.token)}", f"quorumbench-{client.port}=\xe9"):
+        answer = client.ask(path, Cookie=cookie)
+        assert (answer.status, "Set-Cookie" in answer.headers, client.token in answer.body) == (403, False, False)
+
+
+def test_the_token_in_the_address_becomes_a_cookie_that_opens_other_pages(client: Client) -> None:
+    first = client.ask(f"/?token={client.token}", Cookie="")
+    cookie, *attributes = first.headers["Set-Cookie"].split("; ")
+    assert (first.status, "HttpOnly" in attributes) == (200, True)
+    assert client.ask("/a%20sweep/sweep.json", Cookie=f'other={{"a": 1}}; {cookie}').status == 200
 
 
 def test_two_hosts_or_none_are_refused(client: Client) -> None:

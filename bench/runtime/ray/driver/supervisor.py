@@ -22,6 +22,7 @@ from protocols.family import Family
 from ....bundle.contents import collect
 from ....errors import HarnessError
 from ....trial import Trial
+from ....trial.programs import hidden_values
 from ..links.raylink import dump_handle
 from ..machine.hostclock import monotonic_ns
 from ..node.trust import make_keys
@@ -162,6 +163,7 @@ class Supervisor(Crew):
             unchecked=self._unchecked,
             services=self.services,
             command=self._commands.get(worker.place.node, ()),
+            hidden=hidden_values(self.trial),
             predecessor=placement.pids[-2] if self.effects.ahead and placement.life > 1 else 0,
         )
         placement.prepared = worker.actor.prepare.remote(_encode(plan), self._bundle)

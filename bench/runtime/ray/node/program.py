@@ -12,6 +12,7 @@ from collections.abc import Callable
 from time import process_time_ns
 from typing import TYPE_CHECKING, Any
 
+from ....hidden import masked
 from ....trial.programs import settings_of
 from ....workload.loads import REGISTER
 from ....workload.maelstrom import PREFIX
@@ -79,7 +80,7 @@ class ProgramNode(LocalNode):
         self._routes = {name: name for name in (*plan.servers, *plan.clients)} | dict.fromkeys(services.NAMES, SERVICES)
         self._logs_sent = self._settings.log_messages in ("sent", "all")
         self._logs_received = self._settings.log_messages in ("received", "all")
-        self._log = Log(plan.trial.log_bytes)
+        self._log = Log(plan.trial.log_bytes, plan.hidden)
         self._metrics = MetricReader()
         self._child: Child | None = None
         self._health = Health()
@@ -107,8 +108,9 @@ class ProgramNode(LocalNode):
         data = self.folder / "data"
         data.mkdir(exist_ok=True)
         inherited = {name: value for name, value in os.environ.items() if not name.startswith("RAY_")}
+        own = {name: self._plan.hidden.get(value, value) for name, value in self._settings.environment.items()}
         try:
-            child = Child(self._plan.command, inherited | self._settings.environment | {DATA: str(data)}, data)
+            child = Child(self._plan.command, inherited | own | {DATA: str(data)}, data)
         except OSError as error:
             raise Misbehaved(f"{self.name} {why_not_started(self._plan.command[0], error)}") from None
         self._child = child
@@ -180,6 +182,7 @@ class ProgramNode(LocalNode):
         return bool(self._load and (trial.faults or trial.nemesis))
 
     def _fail(self, problem: str) -> None:
+        problem = masked(problem.encode(errors="backslashreplace"), self._plan.hidden).decode()
         self._failed(self, Misbehaved(f"{self.name} {problem}"))
 
     # --- to the program ----------------------------------------------------------------------------------------------

@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Any
 
 from ....errors import UsageError
+from ....hidden import hide_in_command
 from ....provenance import versions
 from ....uris import redacted
 from ...address import probe
@@ -71,7 +72,7 @@ def check(address: str) -> None:
         _require_token()
         client(address=address)
     except AuthenticationError:
-        raise UsageError(refusal(address, [redacted(word) for word in sys.argv])) from None
+        raise UsageError(refusal(address, [redacted(word) for word in hide_in_command(sys.argv)])) from None
     except Exception:
         return  # Ray reports all other errors when it connects
 

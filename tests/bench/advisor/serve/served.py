@@ -12,6 +12,7 @@ from contextlib import closing, contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, TypeVar
+from urllib.parse import urlsplit
 
 import psutil
 
@@ -30,11 +31,17 @@ SLOW = "gossip"
 
 @dataclass
 class Client:
-    port: int
+    address: str
+    """As the server prints it."""
+
+    @property
+    def port(self) -> int:
+        return int(urlsplit(self.address).port or 0)
 
     def ask(self, path: str, body: bytes | None = None, **headers: str | None) -> tuple[int, str]:
         """A GET, or a POST of ``body``. A header that is None is left out."""
         own = {"Origin": f"http://127.0.0.1:{self.port}", "Content-Type": "application/json"} if body else {}
+        own["Cookie"] = f"quorumbench-{self.port}={self.address.partition('token=')[2]}"
         given = own | {name.replace("_", "-"): value for name, value in headers.items()}
         with closing(http.client.HTTPConnection("127.0.0.1", self.port, timeout=120)) as connection:
             sent = {name: value for name, value in given.items() if value is not None}
@@ -93,7 +100,7 @@ def serving(root: Path, bounds: Bounds | None = None) -> Iterator[tuple[Client, 
         thread = threading.Thread(target=server.serve_forever, kwargs={"poll_interval": 0.02})
         thread.start()
         try:
-            yield Client(int(server.server_address[1])), server
+            yield Client(server.address()), server
         finally:
             server.shutdown()
             thread.join()

@@ -60,7 +60,7 @@ def test_a_user_asks_stops_and_finds_runs(tmp_path: Path, width: int) -> None:
     with serving(root) as (_, server), browsing() as browser:
         tab = browser.page()
         tab.look(width=width)
-        tab.open(server.address)
+        tab.open(server.address())
         sound(tab, width, "start")
         tab.type("#search input", "my agents are flapping")
         tab.until("document.querySelector('#search output').value.startsWith('1 of')")
@@ -102,7 +102,7 @@ def test_a_user_asks_stops_and_finds_runs(tmp_path: Path, width: int) -> None:
         assert shown(tab, ".answer")[0].startswith("Unsafe")
         sound(tab, width, "report")
 
-        tab.open(f"{server.address}ask/{SLOW}")
+        tab.open(server.address(f"ask/{SLOW}"))
         (tmp_path / "my <b>gc.log").write_text(GC_LOG)
         tab.click("[data-name=stalls] summary")
         tab.upload("[data-name=stalls] [type=file]", tmp_path / "my <b>gc.log")
@@ -132,7 +132,7 @@ def test_a_user_asks_stops_and_finds_runs(tmp_path: Path, width: int) -> None:
         assert shown(tab, ".runs .what") == shown(tab, "[data-name=lock-ttl] a")
 
         for name in catalog.paths():
-            tab.open(f"{server.address}ask/{name}")
+            tab.open(server.address(f"ask/{name}"))
             sound(tab, width)
 
 
@@ -142,7 +142,7 @@ def test_the_search_ranks_as_the_command_does(tmp_path: Path, width: int) -> Non
     with serving(tmp_path) as (_, server), browsing() as browser:
         tab = browser.page()
         tab.look(width=width)
-        tab.open(server.address)
+        tab.open(server.address())
         every = tab.run(listed)
         # A pasted message, and the same words in an order that no row has.
         for words in ("leader election lost", "lost leader election"):
@@ -167,7 +167,7 @@ def test_an_answer_is_cards_on_a_phone_and_a_table_again_in_a_wide_window(tmp_pa
     with serving(tmp_path) as (_, server), browsing() as browser:
         tab = browser.page()
         tab.look(width=390)
-        tab.open(f"{server.address}ask/visibility-timeout?job=60s..90s&timeout=30s")
+        tab.open(server.address("ask/visibility-timeout") + "&job=60s..90s&timeout=30s")
         tab.click("[type=submit]")
         assert ended(tab) == "answered"
         labels = tab.run(f"{cells}.slice(1).map(cell => getComputedStyle(cell, '::before').content)")
@@ -189,7 +189,7 @@ def test_a_user_reviews_files_and_fills_a_form_with_one(tmp_path: Path, width: i
     with serving(tmp_path / "runs") as (_, server), browsing() as browser:
         tab = browser.page()
         tab.look(width=width)
-        tab.open(server.address)
+        tab.open(server.address())
         tab.follow("#to-review")
         tab.upload("#files", tmp_path / "patroni.yml")
         tab.type("#inputs", "pauses=..8s")

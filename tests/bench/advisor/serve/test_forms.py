@@ -108,6 +108,7 @@ def test_the_start_page_offers_every_question_and_searches_as_bench_ask_does(cli
         ({"Origin": "null"}, 403),
         ({"Origin": "http://other.example"}, 403),
         ({"Origin": "http://127.0.0.1:1"}, 403),
+        ({"Cookie": None}, 403),
         ({"Sec_Fetch_Site": "same-site"}, 403),
         ({"Sec_Fetch_Site": "cross-site", "Sec_Fetch_Mode": "navigate", "Sec_Fetch_Dest": "document"}, 403),
         ({"Host": "other.example", "Origin": "http://other.example"}, 421),

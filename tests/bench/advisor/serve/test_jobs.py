@@ -108,7 +108,7 @@ def test_no_process_outlives_the_server(tmp_path: Path, number: int) -> None:
     with subprocess.Popen(command, cwd=tmp_path, env=environment, stdout=subprocess.PIPE, text=True) as server:
         try:
             assert server.stdout is not None
-            client = Client(int(re.findall(r":(\d+)/", server.stdout.readline())[0]))
+            client = Client(re.findall(r"http://\S+", server.stdout.readline())[0])
             client.start(SLOW)
             processes = until(lambda: len(found := answering(server.pid)) >= WITH_WORKERS and found)
             folder = Path(processes[0].cwd())
@@ -126,7 +126,7 @@ def test_read_only_has_no_forms(tmp_path: Path) -> None:
     with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as server:
         try:
             assert server.stdout is not None
-            client = Client(int(re.findall(r":(\d+)/", server.stdout.readline())[0]))
+            client = Client(re.findall(r"http://\S+", server.stdout.readline())[0])
             assert "All runs" in client.ask("/")[1] and "/ask/" not in client.ask("/")[1]
             assert (client.ask(f"/ask/{SLOW}")[0], client.ask(f"/ask/{SLOW}", b"{}")[0]) == (404, 405)
         finally:
