@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterable
 from ...units import listed
 from ..declared.description import Started
 from ..declared.layout import Layout
-from ..proxy.links import Pair
+from ..proxy.links import UNNAMED, Pair
 
 MISSED = "so the trial's delays and cuts"
 ADVERTISE = "let members reach each other at their advertised ports"
@@ -23,15 +23,21 @@ class Bypass:
         self._direct: set[Pair] = set()
 
     def look(self) -> None:
-        """Note the direct connections that are open now. That takes milliseconds, so it is not done under load."""
+        """Note the direct connections that are open now, and those that samples have found since the first look."""
         if self._servers is not None and not self._packets:  # the relay carries direct connections too
             self._direct |= self._servers.connected()
+            self._servers.sample_connections()
 
     def why_void(self, carried: Collection[Pair], *, independent: bool) -> str:
         """The reason, or nothing if links have ``carried`` traffic. ``independent`` members need not have any."""
         if direct := self._between_hosts(self._direct):
-            one, other = min(direct)
+            one, other = min(map(sorted, direct))
             return f"{one} and {other} were connected directly, bypassing the proxy, {MISSED} missed them: {ADVERTISE}"
+        if unnamed := sorted(member for source, member in carried if source == UNNAMED):
+            return (
+                f"connections to {listed(unnamed)} were closed before the proxy could tell which member had made them, "
+                f"{MISSED} missed them: use --link packets, or let members wait for an answer"
+            )
         if independent or len(self._layout.hosts) == 1:
             return ""
         crossing = self._between_hosts(carried)

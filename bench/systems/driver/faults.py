@@ -40,7 +40,7 @@ from .generators import RemoteClient
 from .linkfaults import LinkFault, Troubles, is_client, of_hosts, together, trouble_of, troubles_of
 from .nodes import Connection, Member
 from .power import Outage, powerless
-from .slow_disks import delay_syncs, has_slow_disks, watch_listeners
+from .slow_disks import delay_syncs, has_slow_disks, missed, watch_listeners
 
 if TYPE_CHECKING:
     from .run import SystemRun
@@ -245,9 +245,8 @@ class Injector:
             await self._rest(fault.length)
             after = await delay_syncs(group, targets, -fault.extra)
             record["end"] = self._run.now()
-        if idle := [name for name, first, last in zip(targets, before, after, strict=True) if first == last]:
-            nothing = ", so it had no effect" * (len(idle) == len(targets))
-            _note(record, f"{', '.join(idle)} made no sync during it{nothing}")
+        for note in missed(before, after):
+            _note(record, note)
 
     @contextmanager
     def _awaited(self) -> Iterator[None]:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
 from ...errors import UsageError
@@ -11,6 +11,7 @@ from ...faults.notation import format_fault
 from ...faults.spec import AnyFault, SlowDisk
 from ..declared.description import Description, Started
 from ..processes import seccomp
+from ..processes.syncs import Seen
 from .exits import WATCH_S, Stopped
 from .linkfaults import is_client
 
@@ -31,18 +32,29 @@ def check_slow_disk(fault: SlowDisk, system: Description[Any], *, far: bool) -> 
         raise UsageError(reason)
 
 
-async def delay_syncs(group: Started, members: Sequence[str], more: int) -> list[int]:
-    """Add so many ns to each sync of these members. Returns how many syncs each has made so far.
+async def delay_syncs(group: Started, members: Sequence[str], more: int) -> dict[str, Seen]:
+    """Add so many ns to each sync of these members. Returns what each has done so far.
 
     Raises:
         Stopped: a listener has died, so that syncs wait for ever.
     """
     servers = group.own_servers()
     assert servers is not None
-    counts = await asyncio.gather(*(asyncio.to_thread(servers.delay_syncs, name, more) for name in members))
-    if stuck := [name for name, count in zip(members, counts, strict=True) if count is None]:
+    answers = await asyncio.gather(*(asyncio.to_thread(servers.delay_syncs, name, more) for name in members))
+    seen = {name: each for name, each in zip(members, answers, strict=True) if each is not None}
+    if stuck := [name for name in members if name not in seen]:
         raise Stopped(f"it ended when the harness's process that delays the syncs of {', '.join(stuck)} died")
-    return [count or 0 for count in counts]
+    return seen
+
+
+def missed(before: Mapping[str, Seen], after: Mapping[str, Seen]) -> list[str]:
+    """Notes on what a slow disk did not delay, from what its targets had done at its start and at its end."""
+    notes = []
+    if idle := [name for name in after if after[name].syncs == before[name].syncs]:
+        notes.append(f"{', '.join(idle)} made no sync during it{', so it had no effect' * (len(idle) == len(after))}")
+    if unseen := [name for name in after if after[name].synchronous_files]:
+        notes.append(f"{', '.join(unseen)} opened files with O_SYNC or O_DSYNC, whose writes it did not delay")
+    return notes
 
 
 async def watch_listeners(group: Started) -> None:

@@ -3,7 +3,8 @@
 It is a script that needs only the standard library. In a thread of the driver, every sync would wait for the load's
 interpreter lock. Its standard input is a socket for orders, and it ends when that is closed. An order is a member's
 name and the ns to add to its delay, and the first one brings the descriptor of its filter. The answer is the number of
-the member's syncs so far.
+the member's syncs so far, and that of the files that it has opened with ``O_DSYNC``. The script's arguments are the
+numbers of the calls that open a file.
 """
 
 from __future__ import annotations
@@ -12,13 +13,14 @@ import fcntl
 import select
 import socket
 import struct
+import sys
 import time
 from collections import deque
 from contextlib import suppress
 
 # From linux/seccomp.h.
 RECEIVE, SEND, CONTINUE = 0xC0502100, 0xC0182101, 1
-NOTIFICATION = struct.Struct("Q72x")  # struct seccomp_notif: id
+NOTIFICATION = struct.Struct("Q8xi60x")  # struct seccomp_notif: id, data.nr
 RESPONSE = struct.Struct("Q12xI")  # struct seccomp_notif_resp: id, flags
 LONGEST_WAIT_S = 3600.0
 
@@ -26,18 +28,28 @@ LONGEST_WAIT_S = 3600.0
 class Member:
     """The syncs of one member. Each is held until it is as old as the present delay, so a fault's end releases it."""
 
-    def __init__(self, descriptor: int) -> None:
+    def __init__(self, descriptor: int, opening_calls: set[int]) -> None:
         self.delay = 0
-        self.count = 0
+        self.syncs = self.opened = 0
+        self._opening_calls = opening_calls
         self._descriptor = descriptor
         self._held: deque[tuple[int, int]] = deque()  # since when, and the id of the call
 
     def receive(self) -> None:
-        """Hold the call that has been reported."""
+        """Hold the call that has been reported, unless it only opens a file."""
         with suppress(FileNotFoundError, InterruptedError):  # a signal has taken it back
-            fcntl.ioctl(self._descriptor, RECEIVE, call := bytearray(NOTIFICATION.size))
-            self._held.append((time.monotonic_ns(), NOTIFICATION.unpack(call)[0]))
-            self.count += 1
+            fcntl.ioctl(self._descriptor, RECEIVE, notification := bytearray(NOTIFICATION.size))
+            call, number = NOTIFICATION.unpack(notification)
+            if number in self._opening_calls:
+                self.opened += 1
+                self._continue(call)
+            else:
+                self.syncs += 1
+                self._held.append((time.monotonic_ns(), call))
+
+    def _continue(self, call: int) -> None:
+        with suppress(FileNotFoundError):  # its process was killed
+            fcntl.ioctl(self._descriptor, SEND, RESPONSE.pack(call, CONTINUE))
 
     def release(self) -> float:
         """Let the calls continue that are due. Returns the seconds until the next one is."""
@@ -46,8 +58,7 @@ class Member:
             if (left := since + self.delay - time.monotonic_ns()) > 0:
                 return min(left / 1e9, LONGEST_WAIT_S)
             self._held.popleft()
-            with suppress(FileNotFoundError):  # its process was killed
-                fcntl.ioctl(self._descriptor, SEND, RESPONSE.pack(call, CONTINUE))
+            self._continue(call)
         return LONGEST_WAIT_S
 
 
@@ -67,10 +78,10 @@ def main() -> None:
                     return
                 name, more = order.split()
                 for each in filters:
-                    by_name[name] = by_descriptor[each] = Member(each)
+                    by_name[name] = by_descriptor[each] = Member(each, set(map(int, sys.argv[1:])))
                     events.register(each, select.EPOLLIN)
                 by_name[name].delay += int(more)
-                orders.send(b"%d" % by_name[name].count)
+                orders.send(b"%d %d" % (by_name[name].syncs, by_name[name].opened))
             elif event & select.EPOLLIN:
                 by_descriptor[descriptor].receive()
             elif event & select.EPOLLHUP:  # nothing runs under that filter any more

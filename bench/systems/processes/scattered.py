@@ -16,6 +16,7 @@ from ...runtime.ray.machine.hostclock import monotonic_ns
 from .namespaces import FIRST_PORT
 from .ports import LOOPBACK
 from .servers import STOP_S, Exit, LogPart, Servers
+from .syncs import Seen
 from .timed import DUE
 
 if TYPE_CHECKING:
@@ -118,10 +119,10 @@ class Scattered(Servers):
         """Give it a filter there."""
         self._ask(name, "watch_syncs")
 
-    def delay_syncs(self, name: str, more: int) -> int | None:
+    def delay_syncs(self, name: str, more: int) -> Seen | None:
         """Delay its syncs there."""
-        count: int | None = self._ask(name, "delay_syncs", more)
-        return count
+        seen: Seen | None = self._ask(name, "delay_syncs", more)
+        return seen
 
     def give(self, name: str, path: str, user: str) -> None:
         """Hand a file over there."""
@@ -176,6 +177,10 @@ class Scattered(Servers):
     def talked(self, name: str) -> bool:
         """Whether the relays have passed data between it and another member."""
         return not self.enclosed or any(name in each.talked for each in self._machines.relays().values())
+
+    def sample_connections(self) -> None:
+        """Have all machines take samples."""
+        self._machines.of_all("do", "sample_connections")
 
     def connected(self) -> set[tuple[str, str]]:
         """Those of all machines."""

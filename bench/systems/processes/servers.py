@@ -38,8 +38,9 @@ from .excerpt import excerpt
 from .ports import LOOPBACK as LOOPBACK
 from .ports import free_ports as free_ports
 from .ports import reserve_ports
-from .sockets import connections, descendants, opened_by, owner_of
-from .syncs import Syncs
+from .sampler import Sampler, owners_of_sockets
+from .sockets import connections, owner_of
+from .syncs import Seen, Syncs
 
 T = TypeVar("T")
 START_S = 30.0
@@ -117,6 +118,7 @@ class Servers:
         self._exits: list[Exit] = []
         self._disks: dict[str, Disk] = {}
         self._syncs = Syncs()
+        self._sampler: Sampler | None = None
         self._lock = RLock()  # threads start and signal them; none may start while or after all are ended
 
     def __enter__(self) -> Servers:
@@ -181,8 +183,8 @@ class Servers:
         """Let the syncs of a member, which has not started yet, be delayed later (:mod:`.syncs`)."""
         self._syncs.add(name)
 
-    def delay_syncs(self, name: str, more: int) -> int | None:
-        """Add so many ns to each of its syncs. Returns how many it has made; None if none is answered any more."""
+    def delay_syncs(self, name: str, more: int) -> Seen | None:
+        """Add so many ns to each of its syncs. Returns what it has done; None if no sync is answered any more."""
         return self._syncs.delay(name, more)
 
     def give(self, name: str, path: str, user: str) -> None:
@@ -308,17 +310,20 @@ class Servers:
 
     def owner(self, port: int) -> str:
         """The member at that end of a connection; empty if it is none of them."""
-        running = {name: process.pid for name, process in tuple(self._running.items()) if process.returncode is None}
-        return owner_of(port, running)
+        return owner_of(port, self._pids())
+
+    def _pids(self) -> dict[str, int]:
+        return {name: process.pid for name, process in tuple(self._running.items()) if process.returncode is None}
+
+    def sample_connections(self) -> None:
+        """Look for short connections between members from now on (:mod:`.sampler`)."""
+        self._sampler = self._sampler or Sampler(self._pids)
 
     def connected(self) -> set[tuple[str, str]]:
-        """The pairs of members that hold the two ends of one TCP connection, so that no proxy is between them."""
-        owners: dict[str, str] = {}
-        for name, process in tuple(self._running.items()):
-            if process.returncode is None:
-                for pid in (process.pid, *descendants(process.pid)):
-                    owners |= dict.fromkeys(opened_by(pid), name)
-        return {(owners[one], owners[other]) for one, other in connections() if one in owners and other in owners}
+        """The pairs of members that hold the two ends of one TCP connection, or did so in a sample."""
+        owners = owners_of_sockets(self._pids())
+        now = {(owners[one], owners[other]) for one, other in connections() if one in owners and other in owners}
+        return now | (self._sampler.found if self._sampler else set())
 
     def alive(self, name: str) -> bool:
         """Whether a member's process exists, stopped or not."""
@@ -435,6 +440,8 @@ class Servers:
 
     def close(self) -> None:
         """End all processes, stopped or not, and remove the folder."""
+        if self._sampler is not None:
+            self._sampler.stop()
         with self._lock:
             for name in self._running:
                 self.signal(name, signal.SIGKILL)

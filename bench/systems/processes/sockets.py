@@ -13,12 +13,13 @@ import psutil
 
 TABLES = ("/proc/net/tcp", "/proc/net/tcp6")
 """Java connects to IPv4 addresses from IPv6 sockets."""
+FAMILIES = socket.AF_INET, socket.AF_INET6
 ESTABLISHED, LISTEN = " 01 ", " 0A "
 IPV4_END = len("0100007F:1F90")
 """The length of an IPv4 address with its port in those tables. Its IPv6 form ends in the same characters."""
 NETLINK_SOCK_DIAG, SOCK_DIAG_BY_FAMILY, REQUEST_DUMP = 4, 20, 0x301
 DONE = 3
-BUT_TIME_WAIT, LISTENING = 0xFFF & ~(1 << 6), 1 << 10
+BUT_TIME_WAIT = 0xFFF & ~(1 << 6)
 HEADER = struct.Struct("=IHHII")
 PORT_AT, INODE_AT = HEADER.size + 4, HEADER.size + 68
 """The messages of sock_diag(7): ``nlmsghdr``, then ``inet_diag_req_v2`` or ``inet_diag_msg``."""
@@ -46,13 +47,29 @@ def _all_descendants(pid: int) -> list[int]:
 
 def listening() -> set[int]:
     """The TCP ports at which anything listens."""
+    return set(ports_listening().values())
+
+
+def ports_listening() -> dict[str, int]:
+    """The port of each listening socket, by its name in ``/proc/PID/fd``."""
+    return {f"socket:[{inode}]": port for port, _, inode in _in_state(LISTEN)}
+
+
+def local_connections() -> dict[str, int]:
+    """The remote port of each socket that is connected to another of this machine, by its name."""
+    ends = {(port, remote): inode for port, remote, inode in _in_state(ESTABLISHED)}
+    return {f"socket:[{inode}]": remote for (port, remote), inode in ends.items() if (remote, port) in ends}
+
+
+def _in_state(state: str) -> list[tuple[int, int, int]]:
+    """The port, remote port and inode of each socket in this state."""
     with suppress(OSError):
-        return {port for family in (socket.AF_INET, socket.AF_INET6) for port, _ in _sockets(family, LISTENING, 0)}
-    found: set[int] = set()
+        return [each for family in FAMILIES for each in _sockets(family, 1 << int(state, 16), 0)]
+    found = []
     for table in TABLES:
         with suppress(OSError):
-            rows = (line.split() for line in Path(table).read_text().splitlines() if LISTEN in line)
-            found |= {int(row[1][-4:], 16) for row in rows}
+            rows = (line.split() for line in Path(table).read_text().splitlines() if state in line)
+            found += [(int(row[1][-4:], 16), int(row[2][-4:], 16), int(row[9])) for row in rows]
     return found
 
 
@@ -63,15 +80,19 @@ def sockets_at(port: int) -> set[str]:
     reconnect when the proxy is slow to read it, as those of Redis Cluster do, would never get through again.
     """
     with suppress(OSError, AttributeError):  # only Linux has AF_NETLINK
-        for family in (socket.AF_INET, socket.AF_INET6):
-            if found := {f"socket:[{inode}]" for _, inode in _sockets(family, BUT_TIME_WAIT, port) if inode}:
+        for family in FAMILIES:
+            if found := {f"socket:[{inode}]" for *_, inode in _sockets(family, BUT_TIME_WAIT, port) if inode}:
                 return found
         return set()
     return _listed_at(port)
 
 
-def _sockets(family: int, states: int, port: int) -> Iterator[tuple[int, int]]:
-    """The port and inode of each, by sock_diag; port 0 is any. It raises ``OSError`` where the kernel lacks that."""
+def _sockets(family: int, states: int, port: int) -> Iterator[tuple[int, int, int]]:
+    """The port, remote port and inode of each, by sock_diag; port 0 is any.
+
+    Raises:
+        OSError: the kernel lacks sock_diag.
+    """
     request = struct.pack("=BBxxI", family, socket.IPPROTO_TCP, states) + struct.pack("!H46x", port)
     with socket.socket(socket.AF_NETLINK, socket.SOCK_RAW, NETLINK_SOCK_DIAG) as kernel:
         kernel.send(HEADER.pack(HEADER.size + len(request), SOCK_DIAG_BY_FAMILY, REQUEST_DUMP, 0, 0) + request)
@@ -83,7 +104,8 @@ def _sockets(family: int, states: int, port: int) -> Iterator[tuple[int, int]]:
                     if kind != DONE or any(data[at + HEADER.size : at + HEADER.size + 4]):
                         raise OSError("the kernel does not answer by sock_diag")
                     return
-                yield struct.unpack_from("!H", data, at + PORT_AT)[0], struct.unpack_from("=I", data, at + INODE_AT)[0]
+                local, remote = struct.unpack_from("!HH", data, at + PORT_AT)
+                yield local, remote, struct.unpack_from("=I", data, at + INODE_AT)[0]
                 at += (length + 3) & ~3
 
 

@@ -10,7 +10,7 @@ from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, suppress
 from threading import Lock
-from typing import TypeVar
+from typing import NamedTuple, TypeVar
 
 from ...errors import HarnessError, UsageError
 from . import listener, seccomp
@@ -18,6 +18,13 @@ from . import listener, seccomp
 T = TypeVar("T")
 ANSWER_S = 10.0
 """Seconds after which a listener that has not answered counts as dead."""
+
+
+class Seen(NamedTuple):
+    """The syncs of a member so far, and the files that it has opened with ``O_DSYNC``, whose writes are not delayed."""
+
+    syncs: int
+    synchronous_files: int
 
 
 class Syncs:
@@ -60,7 +67,7 @@ class Syncs:
         self._orders, theirs = socket.socketpair(type=socket.SOCK_SEQPACKET)
         self._owned.enter_context(self._orders).settimeout(ANSWER_S)
         with theirs:
-            command = [sys.executable, "-I", "-S", listener.__file__]
+            command = [sys.executable, "-I", "-S", listener.__file__, *map(str, seccomp.opening_calls())]
             self.listener = subprocess.Popen(command, stdin=theirs.fileno(), start_new_session=True)  # not for Ctrl-C
         self._owned.callback(self.listener.wait)
         self._owned.callback(self.listener.kill)
@@ -69,16 +76,16 @@ class Syncs:
         """The result of a function that starts a process, which is under the member's filter if it has one."""
         return self._starters[name].submit(start).result() if name in self else start()
 
-    def delay(self, name: str, more: int) -> int | None:
-        """Add so many ns to a member's delay. Returns the number of its syncs so far; None if the listener is dead."""
+    def delay(self, name: str, more: int) -> Seen | None:
+        """Add so many ns to a member's delay. Returns what it has done so far; None if the listener is dead."""
         return self._order(name, more, ())
 
-    def _order(self, name: str, more: int, descriptors: Sequence[int]) -> int | None:
+    def _order(self, name: str, more: int, descriptors: Sequence[int]) -> Seen | None:
         with self._lock:
             with suppress(OSError):
                 socket.send_fds(self._orders, [f"{name} {more}".encode()], descriptors)
-                if answer := self._orders.recv(32):
-                    return int(answer)
+                if answer := self._orders.recv(64):
+                    return Seen(*map(int, answer.split()))
             self._orders.close()  # or a late answer would pass for that of the next order
             return None
 

@@ -40,7 +40,7 @@ class Outer(Side):
     def __init__(self, links: Links, target: Target) -> None:
         super().__init__()
         self._links, self._target = links, target
-        self._hand_on = target.greeting
+        self._spoke = False
         self._port = 0
         self._began = monotonic_ns()
 
@@ -52,8 +52,8 @@ class Outer(Side):
 
     def data_received(self, data: bytes) -> None:
         """See :class:`asyncio.Protocol`."""
-        super().data_received(self._hand_on(data))
-        self._hand_on = bytes
+        super().data_received(data if self._spoke else self._target.greeting(data))
+        self._spoke = True
 
     async def join(self) -> None:
         """Connect to the member, and connect both ends.
@@ -92,7 +92,10 @@ class Outer(Side):
         return source
 
     async def _owner(self) -> str:
-        return await asyncio.to_thread(self._target.owner, self._port)
+        owner = await asyncio.to_thread(self._target.owner, self._port)
+        if not owner and self._spoke and await self._is_closed():
+            self._links.note_unnamed(self._target.member)
+        return owner
 
     async def _is_closed(self) -> bool:
         """Whether the peer has closed both halves. Its socket then belongs to no process."""

@@ -33,6 +33,9 @@ HOST = "127.0.0.1"
 SECOND = 1_000_000_000
 SYN_TIMEOUTS = tuple(seconds * SECOND for seconds in (1, 1, 1, 1, 1, 2, 4, 8, 16, 32))
 """ns between the attempts to connect of Linux 6.5 and later (``tcp_syn_linear_timeouts`` in its ``ip-sysctl``)."""
+UNNAMED, MOST_UNNAMED = "?", 10
+"""The source of connections whose sender was gone before its name was found, and how many of them to one member are
+tolerated. A crash leaves a few."""
 
 Pair = tuple[str, str]
 HEALTHY: Mapping[Pair, LinkTrouble] = MappingProxyType({})
@@ -44,7 +47,7 @@ class Links:
 
     Attributes:
         cut: directed links (source, destination) on which nothing arrives; change it by :meth:`impose`.
-        carried: those that have been given bytes or packets to carry.
+        carried: those that have been given bytes or packets to carry, also from :data:`UNNAMED`.
         tallies: the delays that their connections were given.
     """
 
@@ -56,6 +59,7 @@ class Links:
         self.carried: set[Pair] = set()
         self.tallies = Tallies()
         self._clients: set[str] = set()
+        self._unnamed = Counter[str]()
         self._alarm = alarm
         self._latency = latency
         self._seed = seed
@@ -146,6 +150,12 @@ class Links:
     def hindered(self, member: str) -> bool:
         """Whether a link from or to this member is cut, or has another fault."""
         return any(member in pair for pair in chain(self.cut, self._troubles))
+
+    def note_unnamed(self, member: str) -> None:
+        """Count a connection that brought bytes to a member over no link, because its sender could not be named."""
+        self._unnamed[member] += 1
+        if self._unnamed[member] > MOST_UNNAMED:
+            self.carried.add((UNNAMED, member))
 
     async def handshake(self, pair: Pair, began: int, timeouts: Sequence[int] = SYN_TIMEOUTS[:1]) -> bool:
         """Wait until an attempt to connect has crossed a link and its answer is back; returns whether one was lost.

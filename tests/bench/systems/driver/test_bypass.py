@@ -13,6 +13,8 @@ from bench.network.latency import Constant
 from bench.network.spec import Network
 from bench.systems.declared import Capabilities, Role
 from bench.systems.processes import namespaces
+from bench.systems.proxy.joining import Outer
+from bench.systems.proxy.links import UNNAMED
 from bench.workload.spec import Workload
 
 from . import store
@@ -32,6 +34,16 @@ def test_one_direct_connection_makes_a_cut_or_a_delay_void() -> None:
     for result, _ in (run(STORE, given, CUT), run(INDEPENDENT, given, network=Network(latency=Constant(1_000_000)))):
         assert result.verdict == "unknown"
         assert str(result.void_reason).startswith("n1 and n3 were connected directly")
+
+
+def test_connections_that_the_proxy_could_not_name_make_it_void(monkeypatch: pytest.MonkeyPatch) -> None:
+    def owner(outer: Outer) -> Any:
+        outer._links.carried.add((UNNAMED, "n2"))
+        return named(outer)
+
+    named = Outer._owner
+    monkeypatch.setattr(Outer, "_owner", owner)
+    assert str(run(STORE, Given(), CUT)[0].void_reason).startswith("connections to n2 were closed before")
 
 
 def test_members_of_one_host_may_connect_directly() -> None:

@@ -24,8 +24,8 @@ ALL, NONE = "CapEff:\t000001ffffffffff\n", "CapEff:\t0000000000000000\n"
 
 @pytest.mark.live
 def test_a_file_that_advertises_gets_the_proxy(tmp_path: Path, no_namespaces: None) -> None:
-    """The primary copies a write to one backup after the other, which makes four hops."""
-    load = {"clients": 1, "write_share": 1, "duration": 5, "latency": "40ms", "client_latency": "0"}
+    """The primary copies a write to one backup after the other. With a handshake for each, that makes eight hops."""
+    load = {"clients": 1, "write_share": 1, "duration": 5, "latency": "20ms", "client_latency": "0"}
     result = run_trial(write(tmp_path), param=PATIENT, **load).result
     assert (result.verdict, result.server_links) == ("valid", PROXY)
     assert 0.16 <= result.served_s.p50 < 0.24
@@ -60,6 +60,18 @@ def test_one_member_that_bypasses_the_proxy_over_short_connections_is_noticed(tm
     file = write(tmp_path, f"command=lambda m: [*command(m)[:5], *['--primary', '--backups', *{peers}] * m.is_first]")
     result = run_trial(file, link="proxy", latency="1ms", rate=30, duration=1, param=PATIENT).result
     assert result.verdict == "unknown" and "n3" in str(result.void_reason) and "proxy" in str(result.void_reason)
+
+
+@pytest.mark.live
+def test_so_is_one_that_also_uses_the_proxy(tmp_path: Path) -> None:
+    """Each write reaches n2 through the proxy, and again directly. Those connections last 100 ms."""
+    peers = "[m.members[1].advertised(), m.members[1].at()]"
+    file = write(tmp_path, f"command=lambda m: [*command(m)[:5], *['--primary', '--backups', *{peers}] * m.is_first]")
+    store, copied = tmp_path / "store.py", "connection.getresponse().read()"
+    store.write_text(store.read_text().replace(copied, f"{copied}; __import__('time').sleep(0.1)"))
+    load = {"clients": 1, "write_share": 1, "duration": 5}
+    result = run_trial(file, nodes=2, link="proxy", latency="1ms", param=PATIENT, **load).result
+    assert str(result.void_reason).startswith("n1 and n2 were connected directly")
 
 
 @pytest.mark.live

@@ -86,6 +86,16 @@ def test_only_its_own_trials_have_the_filter(tmp_path: Path, no_namespaces: None
 
 @filters
 @pytest.mark.live
+def test_synchronous_files_are_noted_also_beside_syncs(tmp_path: Path, no_namespaces: None) -> None:
+    file = syncing(tmp_path)
+    store = tmp_path / "store.py"
+    store.write_text(f"import os\nos.open(__file__, os.O_RDONLY | os.O_DSYNC)\n{store.read_text()}")
+    note = run(file, "slow-disk n1 by 1ms at 0s for 400ms", nodes=1, duration=0.5)[0].faults[0].note
+    assert "O_DSYNC" in note and "no sync" not in note
+
+
+@filters
+@pytest.mark.live
 def test_the_death_of_the_listener_makes_the_trial_void(tmp_path: Path, no_namespaces: None) -> None:
     code = """
 import psutil

@@ -12,10 +12,11 @@ from bench.systems.processes import sockets
 from bench.systems.processes.sockets import descendants
 
 
+@pytest.mark.linux
 def test_a_port_is_found_without_reading_the_whole_table(monkeypatch: pytest.MonkeyPatch) -> None:
     try:
-        list(sockets._inodes(socket.AF_INET, 1))
-    except (OSError, AttributeError):
+        list(sockets._sockets(socket.AF_INET, sockets.BUT_TIME_WAIT, 1))
+    except OSError:
         pytest.skip("this kernel has no sock_diag")
     with socket.create_server(("127.0.0.1", 0)) as server, socket.create_connection(server.getsockname()) as client:
         port, name = client.getsockname()[1], f"socket:[{os.fstat(client.fileno()).st_ino}]"
@@ -33,3 +34,14 @@ def test_a_grandchild_is_a_descendant() -> None:
         assert child.stdout is not None
         grandchild = int(child.stdout.readline())
         assert {child.pid, grandchild} <= set(descendants(os.getpid()))
+
+
+@pytest.mark.linux
+@pytest.mark.parametrize("sock_diag", [True, False])
+def test_listeners_and_local_connections_are_named(sock_diag: bool, monkeypatch: pytest.MonkeyPatch) -> None:
+    if not sock_diag:
+        monkeypatch.setattr(sockets, "NETLINK_SOCK_DIAG", 31)  # no such protocol
+    with socket.create_server(("127.0.0.1", 0)) as server, socket.create_connection(server.getsockname()) as client:
+        listener, caller = (f"socket:[{os.fstat(each.fileno()).st_ino}]" for each in (server, client))
+        assert sockets.ports_listening()[listener] == sockets.local_connections()[caller] == server.getsockname()[1]
+        assert caller not in sockets.ports_listening() and listener not in sockets.local_connections()

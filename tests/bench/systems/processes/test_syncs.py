@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import os
 import signal
 import sys
@@ -31,7 +32,7 @@ def servers() -> Iterator[Servers]:
 
 def start(servers: Servers, code: str, syncs: int = 1) -> None:
     servers.start("n1", [sys.executable, "-S", "-u", "-c", OPEN + code])
-    until(lambda: servers.delay_syncs("n1", 0) == syncs)
+    until(lambda: servers.delay_syncs("n1", 0) == (syncs, 0))
 
 
 def until(holds: Callable[[], object]) -> None:
@@ -54,6 +55,29 @@ os.fsync(file)
     assert servers.alive("n1")
     servers.delay_syncs("n1", -HOUR)
     until(lambda: servers.code("n1") == 0)
+
+
+@filters
+@pytest.mark.parametrize(
+    ("held", "free"),
+    [
+        ("os.pwritev(file, [b'x'], 0, os.RWF_DSYNC)", "os.pwritev(file, [b'x'], 0, os.RWF_HIPRI)"),
+        ("os.pwritev(file, [b'x'], 0, os.RWF_SYNC)", "os.pwrite(file, b'x', 0)"),
+        ("libc.sync_file_range(file, zero, zero, 6)", "libc.sync_file_range(file, zero, zero, 2)"),
+        ("libc.syncfs(file)", "0"),
+        ("os.sync()", "0"),
+    ],
+)
+def test_other_calls_that_wait_for_the_disk_are_held(servers: Servers, held: str, free: str) -> None:
+    start(servers, f"libc, zero = ctypes.CDLL(None), ctypes.c_long(0); {free}; print('before'); {held}; print('after')")
+    assert servers.log("n1").read_text().endswith("before\n")
+
+
+@filters
+def test_a_file_with_synchronous_writes_is_counted_and_opens_at_once(servers: Servers) -> None:
+    code = "[os.open('n1.log', os.O_RDWR | flag) for flag in (os.O_DSYNC, os.O_SYNC, os.O_APPEND)]; os.fsync(file)"
+    servers.start("n1", [sys.executable, "-S", "-c", OPEN + code])
+    until(lambda: servers.delay_syncs("n1", 0) == (1, 2))
 
 
 @filters
@@ -95,20 +119,27 @@ def test_the_filter_reports_only_the_syncs_of_its_own_architecture(machine: str)
     """It is interpreted here, because no machine has both processors."""
     own = seccomp.PROCESSORS[machine]
 
-    def reports(architecture: int, number: int, flags: int = 0) -> bool:
+    def reports(architecture: int, number: int, *arguments: int) -> bool:
         rules, value = seccomp.rules(own), 0
         while True:
             (code, if_true, if_false, operand), *rules = rules
             if code == 0x06:
                 return operand == 0x7FC00000
             if code == 0x20:
-                value = {0: number, 4: architecture, 32: flags}[operand]
+                value = ({0: number, 4: architecture} | dict(zip(range(16, 64, 8), arguments, strict=True)))[operand]
             else:
                 rules = rules[if_true if (value == operand if code == 0x15 else value & operand) else if_false :]
 
-    assert {each for each in range(500) if reports(own.architecture, each)} == {own.fsync, own.fdatasync}
-    assert reports(own.architecture, own.msync, flags=4)
-    assert not any(reports(0x40000003, each, flags=4) for each in range(500))
+    def reported(architecture: int, index: int = 0, flags: int = 0) -> set[str | int]:
+        names = {number: name for name, number in own.numbers.items()}
+        arguments = [flags * (each == index) for each in range(6)]
+        return {names.get(each, each) for each in range(500) if reports(architecture, each, *arguments)}
+
+    always = {"fsync", "fdatasync", "sync", "syncfs"}
+    assert reported(own.architecture) == always
+    for name, index, flags in (("msync", 2, 4), ("sync_file_range", 3, 1), ("pwritev2", 5, 2), ("openat", 2, 0o10000)):
+        assert reported(own.architecture, index, flags) == {*always, name}
+    assert not reported(0x40000003, 2, 4)
 
 
 @pytest.mark.parametrize(
@@ -118,3 +149,16 @@ def test_the_filter_reports_only_the_syncs_of_its_own_architecture(machine: str)
 def test_a_machine_says_why_it_cannot(monkeypatch: pytest.MonkeyPatch, release: str, machine: str, reason: str) -> None:
     monkeypatch.setattr(os, "uname", lambda: os.uname_result(("Linux", "", release, "", machine)))
     assert reason in (seccomp.missing.__wrapped__() or "")
+
+
+@pytest.mark.parametrize(("release", "wsl"), [("6.6.87.2-microsoft-standard-WSL2", True), ("6.8.0-generic", False)])
+def test_a_second_listener_is_blamed_on_wsl_only_there(
+    monkeypatch: pytest.MonkeyPatch, release: str, wsl: bool
+) -> None:
+    def busy() -> int:
+        raise OSError(errno.EBUSY, "busy")
+
+    monkeypatch.setattr(os, "uname", lambda: os.uname_result(("Linux", "", release, "", "x86_64")))
+    monkeypatch.setattr(seccomp, "install", busy)
+    reason = seccomp.missing.__wrapped__() or ""
+    assert ("networkingMode=nat" in reason, "container" in reason) == (wsl, not wsl)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import socket
 import time
 from collections.abc import Callable
 
@@ -13,7 +14,7 @@ from bench.network.latency import Constant
 from bench.runtime.ray.machine.alarm import Alarm
 from bench.runtime.ray.orders import LinkTrouble
 from bench.systems.processes.servers import free_ports
-from bench.systems.proxy.links import HOST, Links
+from bench.systems.proxy.links import HOST, MOST_UNNAMED, UNNAMED, Links
 
 MS = 1_000_000
 
@@ -174,3 +175,26 @@ def test_each_link_has_its_own_delay() -> None:
         alarm.close()
 
     asyncio.run(run())
+
+
+@pytest.mark.parametrize(("gone", "noted"), [(MOST_UNNAMED, False), (MOST_UNNAMED + 1, True)])
+def test_senders_that_are_gone_before_they_are_named_are_noted(gone: int, noted: bool) -> None:
+    """A client has no name either, but stays for its answer."""
+
+    async def run() -> None:
+        alarm = Alarm(asyncio.get_running_loop())
+        links = Links(alarm, Constant(0), 1)
+        heard: asyncio.Queue[asyncio.StreamReader] = asyncio.Queue()
+        server = await asyncio.start_server(lambda reader, writer: heard.put_nowait(reader), HOST, 0)
+        ports = await links.open({"n2": server.sockets[0].getsockname()[1]}, lambda port: "")
+        for closes in [True] * gone + [False] * 3:
+            with socket.create_connection((HOST, ports["n2"])) as sender:
+                sender.sendall(b"news")
+                sender.close() if closes else sender.shutdown(socket.SHUT_WR)
+                assert await (await heard.get()).read() == b"news"
+        assert ((UNNAMED, "n2") in links.carried) == noted
+        links.close()
+        server.close()
+        alarm.close()
+
+    uvloop.run(run())
