@@ -17,7 +17,7 @@ from ...runtime.ray.machine.sensors import MachineReport, Sensor
 from ...runtime.ray.workers.shipping import Place, spread
 from ...trial import MachineBias
 from .keepers import HERE, Call, Unreachable
-from .ports import QUIET_PORTS, free_ports
+from .ports import free_ports, quiet_ports
 from .scattered import Scattered
 from .timed import TimedCalls
 
@@ -110,9 +110,9 @@ class Machines:
         for _ in range(ATTEMPTS):
             if all(self.of_all("relay", "reserve", ports := free_ports(count)).values()):
                 return ports
+        quiet = quiet_ports()
         raise HarnessError(
-            f"no ports from {QUIET_PORTS[0]} to {QUIET_PORTS[-1]} are free on all machines: run fewer trials at once "
-            "with --jobs"
+            f"no ports from {quiet[0]} to {quiet[-1]} are free on all machines: run fewer trials at once with --jobs"
         )
 
     def servers(self, what: str, members: Sequence[str]) -> Servers:

@@ -14,9 +14,28 @@ from ...runtime.ray.machine.listen import claim, in_any_order, no_free_port
 
 LOOPBACK = "127.0.0.1"
 
-QUIET_PORTS = range(20000, 32768)
-"""Above Ray's, and below those from which Linux draws for outgoing connections: one of those could take a member's port
-before the member listens, or while it is down."""
+OUTGOING = Path("/proc/sys/net/ipv4/ip_local_port_range")
+DEFAULT_PORTS = range(20000, 32768)
+"""Above Ray's ports, and below those that Linux uses for outgoing connections by default."""
+BESIDE_RAY = range(20000, 65536), range(1024, 10000)
+"""The ports that Ray's workers leave free, with the preferred ones first."""
+ENOUGH = 1000
+
+
+def quiet_ports() -> range:
+    """Ports that Linux does not give to outgoing connections, or the default ones if it leaves too few.
+
+    Such a connection could take a member's port before the member listens, or while it is down.
+    """
+    try:
+        first, last = map(int, OUTGOING.read_text().split())
+    except OSError:
+        return DEFAULT_PORTS
+    for ports in BESIDE_RAY:
+        for quiet in (range(ports.start, min(ports.stop, first)), range(max(ports.start, last + 1), ports.stop)):
+            if len(quiet) >= ENOUGH:
+                return quiet
+    return DEFAULT_PORTS
 
 
 def reserve_ports(until: ExitStack, count: int, address: str = LOOPBACK, allowed: Sequence[int] = ()) -> list[int]:
@@ -28,7 +47,7 @@ def reserve_ports(until: ExitStack, count: int, address: str = LOOPBACK, allowed
         HarnessError: there are not so many. None is reserved then.
     """
     ports: list[int] = []
-    candidates = in_any_order(allowed or QUIET_PORTS)
+    candidates = in_any_order(allowed or quiet_ports())
     with ExitStack() as claims:
         while len(ports) < count:
             if (port := next(candidates, None)) is None:
@@ -84,6 +103,7 @@ def _unused(address: str, port: int) -> bool:
 
 
 def _all_in_use(address: str) -> HarnessError:
+    ports = quiet_ports()
     return HarnessError(
-        f"no port from {QUIET_PORTS[0]} to {QUIET_PORTS[-1]} is free at {address}: run fewer trials at once with --jobs"
+        f"no port from {ports[0]} to {ports[-1]} is free at {address}: run fewer trials at once with --jobs"
     )

@@ -8,13 +8,14 @@ import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
+from pathlib import Path
 from threading import Barrier
 
 import pytest
 
 from bench.errors import HarnessError
 from bench.runtime.ray.machine.listen import PORTS, listen
-from bench.systems.processes.ports import free_ports, reserve_ports
+from bench.systems.processes.ports import free_ports, quiet_ports, reserve_ports
 from bench.systems.processes.servers import Servers
 
 ADDRESS = "127.0.0.2"
@@ -95,3 +96,22 @@ def test_a_draw_skips_ports_in_use_and_keeps_none_if_it_fails(monkeypatch: pytes
         with pytest.raises(HarnessError, match="no port of"):
             reserve_ports(stack, 3, ADDRESS, allowed)
         assert sorted(reserve_ports(stack, 2, ADDRESS, allowed)) == [allowed[0], allowed[2]]
+
+
+@pytest.mark.parametrize(
+    ("outgoing", "quiet"),
+    [
+        ("32768\t60999", range(20000, 32768)),
+        ("25000\t65535", range(20000, 25000)),
+        ("15000\t61000", range(61001, 65536)),
+        ("9000\t65500", range(1024, 9000)),
+        ("1024\t65535", range(20000, 32768)),
+    ],
+)
+def test_servers_avoid_the_ports_of_outgoing_connections(
+    outgoing: str, quiet: range, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    (setting := tmp_path / "ip_local_port_range").write_text(f"{outgoing}\n")
+    monkeypatch.setattr("bench.systems.processes.ports.OUTGOING", setting)
+    assert quiet_ports() == quiet
+    assert all(port in quiet for port in free_ports(3))
