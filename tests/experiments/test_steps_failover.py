@@ -112,7 +112,8 @@ def test_two_sentinels_fail_over_once_the_third_is_added(tmp_path: Path) -> None
             await until(lambda: know(1))
             await fill(cluster)
             await send(timeout.lines, sentinels)
-            text = "\n".join((f"bind {third.address}", f"port {third.port}", *new.lines, ""))
+            login = f"requirepass {third.password}", f"sentinel auth-pass mymaster {master.password}"
+            text = "\n".join((f"bind {third.address}", f"port {third.port}", *new.lines, *login, ""))
             text = text.replace("mymaster", MASTER).replace("MASTER_HOST 6379", f"{master.address} {master.port}")
             (file := tmp_path / "sentinel.conf").write_text(text)
             with subprocess.Popen([redis.SENTINEL.path(), file, "--sentinel"], cwd=tmp_path) as added:

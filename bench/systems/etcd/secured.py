@@ -6,13 +6,13 @@ from typing import Any
 
 import aetcd
 import grpc  # type: ignore[import-untyped]
-from aetcd import rpc
+from aetcd import rpc, watcher
 
 from ..processes.certificates import Identity
 
 
 class SecuredClient(aetcd.Client):  # type: ignore[misc]
-    """Reads, writes, transactions and the status of a member; no watches, no leases."""
+    """A client that shows its identity to a member."""
 
     def __init__(self, identity: Identity, host: str, port: int, **options: Any) -> None:
         super().__init__(host, port, **options)
@@ -29,3 +29,5 @@ class SecuredClient(aetcd.Client):  # type: ignore[misc]
             self.kvstub = rpc.KVStub(self.channel)
             self.clusterstub = rpc.ClusterStub(self.channel)
             self.maintenancestub = rpc.MaintenanceStub(self.channel)
+            self.leasestub = rpc.LeaseStub(self.channel)
+            self._watcher = watcher.Watcher(rpc.WatchStub(self.channel), timeout=self._timeout)
