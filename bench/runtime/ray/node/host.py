@@ -11,11 +11,11 @@ import os
 import shutil
 import sys
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from contextlib import suppress
 from pathlib import Path
 from time import process_time_ns
-from typing import Any
+from typing import Any, TypeVar
 
 import msgspec
 
@@ -50,6 +50,8 @@ HOUSEKEEPING = 50_000_000
 LATENESS_SAMPLE = 2000
 POLL_S = 0.001
 
+T = TypeVar("T")
+
 _encode = msgspec.msgpack.Encoder().encode
 _decode = msgspec.msgpack.decode
 
@@ -71,6 +73,7 @@ class Host:
         self._stage: Stage | None = None
         self._history: HistoryFile | None = None
         self._prepared = asyncio.Event()
+        self._waits: set[asyncio.Future[Any]] = set()  # of the calls that wait for something in this trial
         self._crashes = 0  # orders to crash nodes that were carried out in this trial
         self._answers_time = False
         self._warm: set[tuple[str, str]] = set()
@@ -186,11 +189,26 @@ class Host:
             await self._prepared.wait()
             await self._until(at)
 
+    async def _within_trial(self, wait: Callable[[Stage], Awaitable[T]]) -> T | None:
+        """Wait for something that may never happen, and return None once the trial has ended.
+
+        A call that stayed open would keep its memory and one of the actor's slots for calls, and fail with the actor.
+        """
+        if self._stage is None:
+            return None
+        task = asyncio.ensure_future(wait(self._stage))
+        self._waits.add(task)
+        task.add_done_callback(self._waits.discard)
+        await asyncio.wait([task])
+        return None if task.cancelled() else task.result()
+
     async def end(self, remove: bool = True) -> None:
         """Leave the trial; nothing of it stays in this process, nor on disk if ``remove``."""
         stage, self._stage = self._stage, None
         history, self._history = self._history, None
         self._prepared.clear()
+        for wait in self._waits:
+            wait.cancel()
         if stage is None or history is None:
             return
         self._alarm.clear()
@@ -253,18 +271,16 @@ class Host:
         return _encode(found)
 
     async def next_event(self) -> bytes:
-        """Wait for the next :class:`Event` for the supervisor."""
-        return _encode(await self.stage.events.get())
+        """Wait for the next :class:`Event` for the supervisor. It is None if the trial ends first."""
+        return _encode(await self._within_trial(lambda stage: stage.events.get()))
 
     async def marked(self, name: str) -> None:
         """Wait until a node of this host makes that mark; at once if it has been made in this trial."""
-        await self.stage.marked(name).wait()
+        await self._within_trial(lambda stage: stage.marked(name).wait())
 
     async def marked_by_all(self, name: str) -> None:
         """Wait until each server of this host has made that mark."""
-        for node in self.stage.nodes.values():
-            if node.name in self.stage.plan.servers:
-                await node.marked[name].wait()
+        await self._within_trial(lambda stage: stage.marked_by_all(name))
 
     async def crash(self, names: Sequence[str], at: int = 0) -> int:
         """Crash nodes that share this process with others, all at once; what they had in memory is lost."""

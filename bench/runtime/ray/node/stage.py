@@ -196,6 +196,12 @@ class Stage:
         """An event that is set once a node here has made that mark."""
         return self._marked.setdefault(name, asyncio.Event())
 
+    async def marked_by_all(self, name: str) -> None:
+        """Wait until each server here has made that mark."""
+        for node in self.nodes.values():
+            if node.name in self.plan.servers:
+                await node.marked[name].wait()
+
     def _on_mark(self, name: str) -> None:
         self.marked(name).set()
 
