@@ -20,6 +20,7 @@ from types import SimpleNamespace
 from typing import Any
 from unittest.mock import patch
 
+from bench.runtime.ray.links.codec import MAX_FRAME
 from bench.runtime.ray.machine.alarm import Alarm
 from bench.runtime.ray.node.stage import Stage
 from bench.runtime.ray.orders import Address, Peers, Plan
@@ -58,7 +59,7 @@ class Replay:
             self.sent_at = thread_time_ns()
             return True
 
-        return SimpleNamespace(address=address, send=send, close=lambda: None)
+        return SimpleNamespace(address=address, send=send, room=MAX_FRAME, close=lambda: None)
 
     async def step(self) -> tuple[str, str, int, int]:
         """Deliver the oldest frame: (from, to, ns until the last frame that it causes, ns in all)."""

@@ -14,7 +14,7 @@ Sender and receiver are named once, in the handshake of the stream, and hold for
 from __future__ import annotations
 
 import struct
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from typing import Any, NamedTuple
 from zlib import crc32
 
@@ -38,6 +38,8 @@ MAX_HELLO = 1024
 """Bytes that a host reads at most from a peer that has not shown the token."""
 ACCEPTED = b"\x01"
 """The answer of a host to a valid hello."""
+PIECE = 2**20
+"""Bytes of messages that are encoded together if a link may have no room for all of them."""
 
 _encode = msgspec.msgpack.Encoder().encode
 _UNREADABLE = (msgspec.MsgspecError, UnicodeDecodeError, RecursionError)
@@ -121,6 +123,18 @@ def encode_entries(entries: list[Entry], scoped: bool = True) -> tuple[int, byte
             if type(message) is Scoped:
                 return SCOPED, _encode([_scoped(entry) for entry in entries])
     return PLAIN, _encode(entries)
+
+
+def pieces(entries: list[Entry]) -> Iterator[tuple[list[Entry], int]]:
+    """These messages in order, in runs of at most ``PIECE`` bytes or one message, each with its estimated size."""
+    start = size = 0
+    for index, (_, _, message) in enumerate(entries):
+        more = size_of(message)
+        if size and size + more > PIECE:
+            yield entries[start:index], size
+            start, size = index, 0
+        size += more
+    yield entries[start:], size
 
 
 def _scoped(entry: Entry) -> tuple[int, int, str, Any]:

@@ -38,6 +38,11 @@ BUFFER_LIMIT = 16 * 2**20
 _KINDS = (PLAIN, SCOPED, GONE)
 
 
+def room_behind(waiting: int) -> int:
+    """The :attr:`Link.room` of an open link in which so many bytes wait. An empty one takes any frame."""
+    return max(0, min(MAX_FRAME, BUFFER_LIMIT - waiting)) if waiting else MAX_FRAME
+
+
 class Hub(Protocol):
     """The services that links need of their host."""
 
@@ -84,6 +89,11 @@ class Link(Protocol):
     @property
     def waiting(self) -> int:
         """Bytes that wait here for the peer."""
+        ...
+
+    @property
+    def room(self) -> int:
+        """Bytes of the largest body that :meth:`send` would take now; 0 while nobody is there."""
         ...
 
     def send(self, kind: int, stamp: int, body: bytes) -> bool:

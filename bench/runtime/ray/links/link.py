@@ -13,8 +13,8 @@ from typing import Any
 from ..machine.listen import listen
 from ..orders import Address
 from . import interface
-from .codec import ACCEPTED, HEADER, MAX_FRAME, BadFrame, Hello, checksum_key, frame, hello_frame
-from .interface import FIRST_BACKOFF_S, LAST_BACKOFF_S, Hub, Incoming
+from .codec import ACCEPTED, HEADER, BadFrame, Hello, checksum_key, frame, hello_frame
+from .interface import FIRST_BACKOFF_S, LAST_BACKOFF_S, Hub, Incoming, room_behind
 
 MOST_STRANGERS = 64
 """Connections at most that have not introduced themselves yet. One more closes the oldest of them: a peer introduces
@@ -156,14 +156,18 @@ class Outbound:
         size = 0 if self._stream is None or self._stream.gone else self._stream.transport.get_write_buffer_size()
         return int(size)
 
-    def send(self, kind: int, stamp: int, body: bytes) -> bool:
+    @property
+    def room(self) -> int:
         """See :class:`.interface.Link`."""
         stream = self._stream
-        if stream is None or not stream.up or stream.gone or len(body) > MAX_FRAME:
-            self.dropped += 1
-            return False
-        waiting = stream.transport.get_write_buffer_size()
-        if waiting and waiting + len(body) > interface.BUFFER_LIMIT:
+        if stream is None or not stream.up or stream.gone:
+            return 0
+        return room_behind(stream.transport.get_write_buffer_size())
+
+    def send(self, kind: int, stamp: int, body: bytes) -> bool:
+        """See :class:`.interface.Link`."""
+        stream, room = self._stream, self.room
+        if stream is None or not room or len(body) > room:
             self.dropped += 1
             return False
         self._sequence += 1

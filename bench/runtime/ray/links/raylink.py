@@ -16,8 +16,8 @@ from functools import partial
 from typing import Any
 
 from ..orders import Address
-from .codec import MAX_FRAME, BadFrame, Hello, checksum_key, frame, hello_frame
-from .interface import BUFFER_LIMIT, FIRST_BACKOFF_S, LAST_BACKOFF_S, Hub, Incoming
+from .codec import BadFrame, Hello, checksum_key, frame, hello_frame
+from .interface import FIRST_BACKOFF_S, LAST_BACKOFF_S, Hub, Incoming, room_behind
 
 IN_FLIGHT = 2
 """Calls of one link under way at once. One, two, four and sixteen measured the same (``measure_ray_link``): queued
@@ -164,7 +164,8 @@ class RayLink:
         self.frames = 0
         self.bytes_sent = 0
         self._hub = hub
-        self._actor = load_handle(address.handle) if actor is None else actor
+        self._actor = actor = load_handle(address.handle) if actor is None else actor
+        self._open, self._watch, self._frames = map(unlisted, (actor.link_open, actor.link_watch, actor.link_frames))
         self._sequence = 0
         self._closed = False
         self._life = 0
@@ -182,10 +183,15 @@ class RayLink:
         """Bytes that wait here, those of calls under way included."""
         return self._waiting
 
+    @property
+    def room(self) -> int:
+        """See :class:`.interface.Link`."""
+        return room_behind(self._waiting) if self._key else 0
+
     def send(self, kind: int, stamp: int, body: bytes) -> bool:
         """See :class:`.interface.Link`."""
-        full = self._waiting and self._waiting + len(body) > BUFFER_LIMIT
-        if not self._key or full or len(body) > MAX_FRAME:
+        room = self.room
+        if not room or len(body) > room:
             self.dropped += 1
             return False
         self._sequence += 1
@@ -223,14 +229,14 @@ class RayLink:
         to = self.address
         hello = Hello(hello.token, hello.host, hello.life, hello.machine, to.host, to.life)
         try:  # a stopped host answers when it continues; if it dies before, Ray reports it
-            key = await _answer(self._actor.link_open.remote(hello_frame(hello)))
+            key = await _answer(self._open.remote(hello_frame(hello)))
         except Exception as error:
             return False, _is_death(error)
         if not key:
             return False, False
         self._key, self._life, self._checksum_key = key, hello.life, checksum_key(hello.token)
         fate = self._fate = asyncio.get_running_loop().create_future()
-        watch = _answer(self._actor.link_watch.remote(key))
+        watch = _answer(self._watch.remote(key))
         watch.add_done_callback(partial(self._over, key))
         self.ready.set()
         self._hub.met(to.host, to.life)
@@ -262,7 +268,7 @@ class RayLink:
                 batch.append(self._queue.popleft())
             self._number += 1
             self._in_flight += 1
-            call = _answer(self._actor.link_frames.remote(self._key, self._number, b"".join(batch)))
+            call = _answer(self._frames.remote(self._key, self._number, b"".join(batch)))
             call.add_done_callback(partial(self._done, self._key, size))
 
     def _done(self, key: bytes, size: int, done: asyncio.Future[Any]) -> None:
@@ -272,6 +278,14 @@ class RayLink:
             self._in_flight -= 1
             self._waiting -= size
             self._pump()
+
+
+def unlisted(method: Any) -> Any:
+    """An actor's method, for calls from another actor that stay out of Ray's list of tasks.
+
+    A caller reports its finished calls only once per second, and Ray lists the rest as failed when the caller ends.
+    """
+    return method.options(enable_task_events=False)
 
 
 def _answer(ref: Any) -> asyncio.Future[Any]:

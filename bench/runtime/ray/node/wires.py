@@ -22,6 +22,7 @@ from ....trial.programs import is_program
 from ..links.codec import (
     GONE,
     MAX_FRAME,
+    PIECE,
     PLAIN,
     BadFrame,
     Decoder,
@@ -30,6 +31,7 @@ from ..links.codec import (
     Sealed,
     encode_entries,
     encode_gone,
+    pieces,
     size_received,
 )
 from ..links.inject import Injector, is_plain
@@ -135,6 +137,7 @@ class Wires:
         self.busy_at_load_end: Counter[str] = Counter()
         self._inject = False
         self._bandwidth = plan.trial.network.bandwidth
+        self._few = PIECE // plan.trial.workload.value_bytes  # so many messages are encoded without estimating sizes
         self._peers = Peers(0, ())
         self._speakers: dict[str, frozenset[int]] = {}
         self._addresses: dict[str, Address] = {}
@@ -454,6 +457,20 @@ class Wires:
             entries.clear()
 
     def _send(self, link: Link, stamp: int, entries: list[Any]) -> None:
+        """Send what the link has room for. The rest is dropped unencoded, or an overload would stall this process."""
+        if len(entries) <= self._few and link.room == MAX_FRAME:
+            self._send_frame(link, stamp, entries)
+            return
+        for piece, size in pieces(entries):
+            if min(size, MAX_FRAME) <= link.room:  # an estimate alone never keeps a message from an empty link
+                self._send_frame(link, stamp, piece)
+                continue
+            self._count_unsent(link, piece)
+            for fate in (SENT, LOST):
+                if self.tap.on:
+                    self.tap.note(fate, piece)
+
+    def _send_frame(self, link: Link, stamp: int, entries: list[Any]) -> None:
         """Send messages in one frame, or in several if they are too large for one."""
         node = self._nodes[self._names[entries[0][0]]]
         counters = node.counters
@@ -476,9 +493,13 @@ class Wires:
             counters[FRAMES] += 1
             counters[BYTES] += len(body)
         else:
-            counters[DROPPED] += len(entries)
-            if link.ready.is_set():
-                counters[OVERFLOWED] += len(entries)
+            self._count_unsent(link, entries)
+
+    def _count_unsent(self, link: Link, entries: list[Any]) -> None:
+        counters = self._nodes[self._names[entries[0][0]]].counters
+        counters[DROPPED] += len(entries)
+        if link.ready.is_set():
+            counters[OVERFLOWED] += len(entries)
 
     def gone(self, node: LocalNode) -> None:
         """Tell peers that a node here is dead, as they would learn it from the broken streams of a dead process."""

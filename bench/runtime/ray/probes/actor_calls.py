@@ -13,7 +13,7 @@ from typing import Any
 
 import msgspec
 
-from ..links.raylink import load_handle
+from ..links.raylink import load_handle, unlisted
 from .link import Answer, Ask, Part, Write
 
 RTT_S, RATE_S = 0.4, 0.6
@@ -46,6 +46,7 @@ class Line:
         self.on_message = on_message
         self.failed: BaseException | None = None
         self._peer = load_handle(order.peer)
+        self._bare = unlisted(self._peer.bare)
         self._most = order.in_flight
         self._calls = 0
         self._out: list[tuple[int, int, Any]] = []
@@ -63,7 +64,7 @@ class Line:
         if self._out and self._calls < self._most:
             out, self._out = self._out, []
             self._calls += 1
-            asyncio.wrap_future(self._peer.bare.remote("ray-take", _encode(out)).future()).add_done_callback(self._done)
+            asyncio.wrap_future(self._bare.remote("ray-take", _encode(out)).future()).add_done_callback(self._done)
 
     def _done(self, done: asyncio.Future[Any]) -> None:
         self._calls -= 1

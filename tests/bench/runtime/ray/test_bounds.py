@@ -10,12 +10,14 @@ import msgspec
 import pytest
 
 from bench.network import Constant
+from bench.runtime.ray.links.codec import MAX_FRAME, PIECE, pieces
+from bench.runtime.ray.links.interface import BUFFER_LIMIT
 from bench.runtime.ray.node import local as local_module
 from bench.runtime.ray.node import wires as wires_module
 from bench.runtime.ray.node.local import DROPPED, OVERFLOWED
 from bench.runtime.ray.orders import Conditions, LinkTrouble, NodeTrouble, Peers
 
-from .test_stage import Count, Pair, run, toy, until
+from .test_stage import Block, Count, Pair, run, toy, until
 
 __all__ = ["toy"]
 
@@ -107,6 +109,42 @@ def test_more_than_a_frame_holds_goes_in_several(tmp_path: Path, monkeypatch: py
         assert [number for _, number in both.node("n2").heard] == list(range(1000, 1200))
 
     run(scenario, tmp_path)
+
+
+def test_what_a_full_link_cannot_take_is_never_encoded(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    block, offered, encoded = Block(bytes(256 * 1024)), 1000, []
+
+    def encode(entries: list[Any], scoped: bool, real: Any = wires_module.encode_entries) -> Any:
+        encoded.extend(entries)
+        return real(entries, scoped)
+
+    monkeypatch.setattr(wires_module, "encode_entries", encode)
+
+    async def scenario(both: Pair) -> None:
+        node, stage = both.local("n1"), both.stage_of("n1")
+        for _ in range(2):  # the receiver gets no turn meanwhile, so the second tick finds the link full
+            stage.wires.send(node, [("n2", block)] * offered)
+            stage.wires.flush()
+        taken = 2 * offered - lost(both, "n1")[1]
+        assert BUFFER_LIMIT - PIECE < taken * len(block.data) < 2 * BUFFER_LIMIT, "the kernel holds some too"
+        assert len(encoded) == taken
+        await until(lambda: both.node("n2").blocks == taken)
+        both.say("n1", "n2", block)
+        await until(lambda: both.node("n2").blocks == taken + 1)
+
+    run(scenario, tmp_path, value_bytes=len(block.data))
+
+
+def test_a_message_whose_size_is_overestimated_still_crosses_an_empty_link(tmp_path: Path) -> None:
+    uneven = Block(b"", (bytes(PIECE), *[b""] * 99))
+    ((_, estimate),) = pieces([(0, 1, uneven)])
+    assert estimate > MAX_FRAME
+
+    async def scenario(both: Pair) -> None:
+        both.say("n1", "n2", uneven)
+        await until(lambda: both.node("n2").blocks == 1)
+
+    run(scenario, tmp_path, value_bytes=2 * PIECE)
 
 
 def test_a_message_that_cannot_be_encoded_is_its_senders_fault(tmp_path: Path) -> None:

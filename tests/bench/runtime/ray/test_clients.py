@@ -14,6 +14,7 @@ import msgspec
 import pytest
 
 from bench.history import FAIL, INFO, OK
+from bench.runtime.ray.links.codec import MAX_FRAME
 from bench.runtime.ray.machine.alarm import Alarm
 from bench.runtime.ray.node import stage as stage_module
 from bench.runtime.ray.node.clients import ROUNDS
@@ -101,7 +102,7 @@ class Rig:
         peers = Peers(1, (Address("h1", 1, "", 0, ("n1",)),))
         plan = Plan(trial, b"token", "g1", 1, CLIENTS, ("n1",), CLIENTS, str(folder), peers, generate=True)
         self.stage = Stage(plan, alarm, "here")
-        self.stage.wires._link = lambda *_: SimpleNamespace(send=self._sent, close=lambda: None)
+        self.stage.wires._link = lambda *_: SimpleNamespace(send=self._sent, room=MAX_FRAME, close=lambda: None)
         self.stage.wires.apply_peers(peers)
         for node in self.stage.nodes.values():
             self.stage.boot(node)

@@ -22,6 +22,7 @@ from bench.runtime.ray.node.stage import Stage
 from bench.runtime.ray.node.storage import read_notes
 from bench.runtime.ray.orders import Address, Conditions, Event, LinkTrouble, MarkNote, NodeTrouble, Peers, Plan
 from bench.trial import Trial
+from bench.workload.spec import Workload
 from protocols.events import Granted
 from protocols.node import Context, Durable, Fenced, Node, on, on_disconnect, on_event, on_timer
 
@@ -32,6 +33,11 @@ class Count(msgspec.Struct, frozen=True, tag=True):
 
 class Odd(msgspec.Struct, frozen=True, tag=True):
     number: int
+
+
+class Block(msgspec.Struct, frozen=True, tag=True):
+    data: bytes
+    more: tuple[bytes, ...] = ()
 
 
 class Undeclared(msgspec.Struct, frozen=True, tag=True):
@@ -58,9 +64,10 @@ class Tally(Node):
 class Counter(Node):
     """Counts to its peers, itself and through its child, and can be told to misbehave."""
 
-    messages: ClassVar[Any] = Count
+    messages: ClassVar[Any] = Count | Block
 
     def start(self, ctx: Context, durable: Durable) -> None:
+        self.blocks = 0
         self.tally = Tally(None)
         self.tally_ctx = ctx.child("tally", self.tally)
         self.heard: list[tuple[str, int]] = []
@@ -79,6 +86,10 @@ class Counter(Node):
             raise RuntimeError("thirteen")
         if message.number == 99:
             ctx.fence("n2")
+
+    @on(Block)
+    def block(self, ctx: Context, source: str, message: Block) -> None:
+        self.blocks += 1
 
     @on_event("tally", Odd)
     def odd_seen(self, ctx: Context, child: str, event: Odd) -> None:
@@ -117,10 +128,11 @@ class Pair:
         self.servers: dict[str, asyncio.Server] = {}
         self.addresses: list[Address] = []
 
-    async def open(self, *, reliable: bool = False) -> None:
+    async def open(self, *, reliable: bool = False, value_bytes: int = 16) -> None:
+        load = Workload(value_bytes=value_bytes)
         for host, nodes in (("h1", ("n1", "n3")), ("h2", ("n2",))):
             plan = Plan(
-                trial=Trial(protocol="toy", runtime="ray", network=Network(reliable=reliable)),
+                trial=Trial(protocol="toy", runtime="ray", network=Network(reliable=reliable), workload=load),
                 token=b"token",
                 host=host,
                 life=1,
@@ -171,11 +183,11 @@ class Pair:
 
 
 @asynccontextmanager
-async def pair(folder: Path, *, early: bool = False, reliable: bool = False) -> AsyncIterator[Pair]:
+async def pair(folder: Path, *, early: bool = False, **options: Any) -> AsyncIterator[Pair]:
     alarm = Alarm(asyncio.get_running_loop())
     both = Pair(folder, alarm, early)
     try:
-        await both.open(reliable=reliable)
+        await both.open(**options)
         yield both
     finally:
         both.close()
@@ -188,7 +200,7 @@ async def until(condition: Callable[[], object]) -> None:
             await asyncio.sleep(0.001)
 
 
-def run(scenario: Callable[[Pair], Any], folder: Path, **options: bool) -> None:
+def run(scenario: Callable[[Pair], Any], folder: Path, **options: Any) -> None:
     async def main() -> None:
         async with pair(folder, **options) as both:
             await scenario(both)
