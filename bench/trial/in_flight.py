@@ -37,7 +37,7 @@ class InFlight(NamedTuple):
 
 
 def in_flight(trial: Trial, family: Family) -> InFlight:
-    """The limit of a trial: what its rate needs, as far as memory allows, and at least :data:`MAX_OPEN`."""
+    """The limit of a trial: what its rate needs or else :data:`MAX_OPEN`, as far as memory allows."""
     load = trial.workload
     if load.rate is None:
         wanted = InFlight(load.clients * load.threads, "one for each closed loop")
@@ -45,10 +45,10 @@ def in_flight(trial: Trial, family: Family) -> InFlight:
         waits_s = _waits_s(trial, family)
         wanted = InFlight(math.ceil(Rates(load.rate, trial.faults).peak * waits_s), f"or {waits_s:.3g} s of load")
     memory = limits.IN_FLIGHT_BYTES
-    fitting = max(1, trial.generators) * memory.most // (REQUEST_BYTES + 2 * load.value_bytes)
-    if wanted.most > max(fitting, MAX_OPEN):
+    fitting = max(1, trial.generators) * max(1, memory.most // (REQUEST_BYTES + 2 * load.value_bytes))
+    if fitting < max(wanted.most, MAX_OPEN):
         reason = f"for {memory.most / limits.MIB:,.0f} MiB of memory per generator, which {memory.variable} raises"
-        return InFlight(max(fitting, MAX_OPEN), reason)
+        return InFlight(fitting, reason)
     if wanted.most < MAX_OPEN and load.rate:
         return InFlight(MAX_OPEN, f"or {MAX_OPEN / load.rate:.3g} s of load")
     return wanted._replace(most=max(wanted.most, MAX_OPEN))

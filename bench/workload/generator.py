@@ -30,7 +30,7 @@ from .spec import FUNCTIONS, Call, Workload
 SECOND = 1_000_000_000
 DELETE = FUNCTIONS.index("delete")
 MAX_OPEN = 10_000
-"""Operations under way that every load may have. :mod:`bench.trial.in_flight` allows more at a high rate."""
+"""Operations under way by default. :mod:`bench.trial.in_flight` allows more at a high rate, and fewer large ones."""
 STALE_CAS = 0.1
 """Share of compare-and-sets that expect nil or an older value than the last one seen, so that they also fail."""
 

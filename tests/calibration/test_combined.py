@@ -121,8 +121,7 @@ def test_a_backlog_that_only_a_nemesis_left_is_one() -> None:
 
 
 def test_the_limit_on_requests_in_flight_is_overload_under_a_fault(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("bench.trial.in_flight.MAX_OPEN", 8)
-    monkeypatch.setattr("bench.trial.in_flight.REQUEST_BYTES", 2**40)
+    monkeypatch.setenv("QUORUMBENCH_MAX_IN_FLIGHT_BYTES", "36000")  # eight requests
     overloaded, stalled = queue(200, BRIEF), queue(50, "pause n1 at 1s for 1s")
     assert overloaded.latency_s.censored > 0.4 and overloaded.overloaded
     assert overloaded.stages[-1].offered_ops_s == pytest.approx(200, rel=0.02)

@@ -20,7 +20,7 @@ def limit_of(**options: Any) -> InFlight:
     return in_flight(bench.make_trial("raft", runtime="ray", duration="5s", **options), load_family("raft"))
 
 
-@pytest.mark.parametrize("options", [{}, {"rate": 50_000}, {"rate": 900, "fault": CRASH}, {"value_bytes": 2**20}])
+@pytest.mark.parametrize("options", [{}, {"rate": 50_000}, {"rate": 900, "fault": CRASH}, {"value_bytes": 10**5}])
 def test_a_light_load_keeps_ten_thousand(options: dict[str, Any]) -> None:
     assert limit_of(**options).most == MAX_OPEN
 
@@ -48,7 +48,13 @@ def test_memory_limits_each_generator_and_the_warning_names_its_variable(monkeyp
     assert MAX_OPEN < one.most < limits.IN_FLIGHT_BYTES.most / 10_000 and limits.IN_FLIGHT_BYTES.variable in one.warning
     assert limit_of(**heavy, generators=4).most == pytest.approx(4 * one.most, abs=4)
     monkeypatch.setenv(limits.IN_FLIGHT_BYTES.variable, "1000")
-    assert limit_of(**heavy).most == MAX_OPEN
+    assert limit_of(**heavy).most == 1
+
+
+@pytest.mark.parametrize("rate", [100, 2000, 200_000])
+def test_large_values_stay_within_the_memory_at_any_rate(rate: int) -> None:
+    limit = limit_of(rate=rate, value_bytes=256 * 1024)
+    assert limit.most == 2 * 2**30 // (4096 + 2 * 256 * 1024) and limits.IN_FLIGHT_BYTES.variable in limit.warning
 
 
 def test_generators_share_the_limit_as_they_share_the_clients() -> None:
