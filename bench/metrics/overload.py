@@ -102,7 +102,9 @@ class Overload:
         self._chance, self._last_quarter = CHANCE[trial.workload.arrival], end - end // 4
         # These two are known only of the whole load.
         self._shed = record.shed if until is None else 0
-        self._link_is_full = until is None and link_is_full(record)
+        # Unless a failure stopped it, a receiver that let a live link overflow had more to read than it could.
+        overflowed = record.messages_overflowed > 0 and not any(each.is_failure for each in self.series)
+        self._link_is_full = until is None and (link_is_full(record) or overflowed)
         self._record = record
 
     def shown(self) -> bool:

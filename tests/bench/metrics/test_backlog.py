@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from bench.faults.spec import FaultRecord
 from bench.history import OK, History, HistoryBuilder
 from bench.metrics.overload import overloaded
 from bench.trial import Trial
@@ -56,3 +57,17 @@ def test_a_backlog_that_only_the_limit_on_requests_in_flight_stops_is_overload()
     assert judged(20, shed=2000)
     assert not judged(20, shed=0)
     assert not judged(40, shed=6000)  # it stopped after half of the load, which liveness judges
+
+
+def test_a_system_that_stalls_behind_an_overflowing_link_is_overloaded_unless_a_fault_stopped_it() -> None:
+    """It serves for half of the load, and all later requests are shed."""
+    history = queue(paused_until=0, slow_from=20 * SECOND)
+    trial = Trial(protocol="raft", duration=40 * SECOND, workload=Workload(rate=100))
+    pause = FaultRecord(kind="pause", start=20 * SECOND, end=40 * SECOND, targets=("n1",))
+
+    def judged(overflowed: int, *faults: FaultRecord) -> bool:
+        return overloaded(
+            trial, RunRecord(history=history, shed=2000, messages_overflowed=overflowed, faults=[*faults])
+        )
+
+    assert (judged(500), judged(0), judged(500, pause)) == (True, False, False)
