@@ -56,7 +56,7 @@ def region_list(text: str, what: str) -> list[str]:
     """
     found: list[str] = []
     for part in map(str.strip, text.split("+" if "+" in text else ",")):
-        counted = re.fullmatch(r"(.*?)\s*[:=]\s*(\d{1,9})", part)
+        counted = re.fullmatch(r"(.*?)\s*[:=]\s*(\d{1,300})", part)
         name, count = (counted[1], int(counted[2])) if counted else (part, 1)
         if not name or not count:
             raise UsageError(f"{what} {text!r} is malformed: write regions as in VA+VA+EU, or with counts as VA:2+EU")

@@ -79,6 +79,7 @@ def typed_axes(grid: Mapping[str, Any]) -> dict[str, str]:
     typed = {}
     for name, given in grid.items():
         values = axis_values(name, given)
+        limits.check_depth(values, f"the axis {name}")
         if not values:
             raise UsageError(f"the axis {name} of the grid has no values")
         if name in ("latency", "client_latency"):  # numbers are seconds, as in make_trial

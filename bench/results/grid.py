@@ -7,6 +7,7 @@ import inspect
 import itertools
 import math
 import re
+import sys
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
@@ -26,6 +27,8 @@ from ..units import listed as listed
 from .ranges import generated
 
 Point = dict[str, Any]
+MANY_CELLS = 5_000
+"""From so many cells on, building and checking their trials takes seconds."""
 Build = Callable[..., Trial]
 
 
@@ -101,6 +104,8 @@ def expand(
     points = _points(resolved, where, parts)
     if not points:
         raise UsageError("the script has no cell with these values together; its own are shown by --dry-run")
+    if len(points) >= MANY_CELLS:
+        print(f"Checking the trials of {len(points):,} cells.", file=sys.stderr, flush=True)
     seeded = "seed" not in resolved and "seed" in _needed(build)
     cells: list[Cell] = []
     for point in points:

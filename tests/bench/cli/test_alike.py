@@ -110,6 +110,7 @@ def test_nodes_are_placed_by_region_and_the_command_repeats_it(options: Any, ser
         ("ec2-2013", "VA++EU", "malformed"),
         ("ec2-2013", "VA:0", "malformed"),
         ("ec2-2013", "VA:999999999", "--server-regions"),
+        ("ec2-2013", "VA:1000000000", "--server-regions 1,000,000,000 is out of range"),
     ],
 )
 def test_a_wrong_placement_is_refused(network: str | None, text: str, message: str) -> None:

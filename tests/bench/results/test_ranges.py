@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from bench.errors import UsageError
-from bench.results.grid import override, split
+from bench.results.grid import expand, override, split
 from bench.sweep import Sweep
 from bench.tune import Study
 
@@ -69,3 +69,19 @@ def test_every_kind_of_axis_takes_a_range():
 def test_a_range_without_a_step_is_told_how_to_get_one(name):
     with pytest.raises(UsageError, match=rf"{name}=3\.\.7:STEP or {name}=3\.\.7:x2"):
         Sweep.of("raft", {name: "3..7"})
+
+
+def test_an_axis_that_contains_itself_is_refused():
+    values = [3]
+    values.append(values)
+    with pytest.raises(UsageError, match="the axis nodes: it is nested too deeply"):
+        Sweep.of("raft", {"nodes": values})
+
+
+def test_a_large_grid_says_how_many_cells_it_has_before_it_builds_the_first(capsys):
+    def build(rate):
+        raise KeyboardInterrupt
+
+    with pytest.raises(KeyboardInterrupt):
+        expand({"rate": range(1, 100_000)}, build)
+    assert "99,999 cells" in capsys.readouterr().err
