@@ -199,8 +199,9 @@ class Crew:
     # --- events ------------------------------------------------------------------------------------------------------
 
     def _watch(self, placement: Placement) -> None:
-        # An actor's name is fixed, and it serves many trials. So Ray's dashboard shows the trial as this call's name.
-        name = f"{self.trial.protocol} seed {self.trial.seed}: {placement.role}"
+        # An actor's name is fixed, and it serves many trials. So Ray's dashboard shows its role as this call's name.
+        # The name has no seed, because Ray keeps counters for each name until the process ends.
+        name = f"{self.trial.protocol}: {placement.role}"
         placement.watch = (
             placement.worker.actor.next_event.options(name=name).remote()
             if placement.worker is not None and placement.worker.alive

@@ -10,7 +10,7 @@ import sys
 import tempfile
 import threading
 import time
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
 from pathlib import Path
 
@@ -348,3 +348,19 @@ def test_the_history_follows_the_run(ray_session: RaySession, tmp_path: Path) ->
     early = whole.completed < ended.max() - 500 * MS
     assert known >= set(zip(whole.process[early].tolist(), whole.invoked[early].tolist(), strict=True))
     assert not path.exists()
+
+
+def test_no_call_stays_open_after_its_trial(ray_session: RaySession, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Each would keep its memory in the driver and in the actor, and fail when the actor ends."""
+    calls = {}
+
+    def end(run: LiveRun, real: Callable[[LiveRun], None] = LiveRun.end) -> None:
+        supervisor = run.supervisor
+        calls.update({f"event of {name}": each.watch for name, each in supervisor.placements.items()})
+        for method in ("marked", "marked_by_all"):
+            calls.update({f"{method} of {name}": ref for name, ref in supervisor.ask(method, "never").items()})
+        real(run)
+
+    monkeypatch.setattr(LiveRun, "end", end)
+    ray_session.run(Trial(protocol="raft", runtime="ray", duration=200 * MS, workload=Workload(rate=100)))
+    assert len(answers(calls, 30, "to end")) == len(calls) >= 6
