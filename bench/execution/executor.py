@@ -80,6 +80,10 @@ class Executor(ABC):
         """What went wrong and was repaired since the last call, for people."""
         return []
 
+    def lost_hosts(self) -> list[str]:
+        """The addresses of the hosts that the cluster has lost since the last call."""
+        return []
+
     @abstractmethod
     def close(self) -> None:
         """Stop, and abandon what is still running."""

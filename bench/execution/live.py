@@ -15,6 +15,7 @@ from ..stats.assess import failed, with_floor
 from ..trial import Floor, Result, Trial
 from .cluster import has_cluster
 from .executor import Done, Lost
+from .losses import Losses
 from .pools import Here
 from .worker import ENTRY, run_one
 
@@ -73,6 +74,7 @@ class LiveTrials(Here):
         self._remarks: list[str] = []
         self._borrowed = address is None and has_cluster(None)
         self.session = self._open_session()
+        self._losses = Losses()
 
     def collect(self, timeout_s: float) -> list[Done]:
         """Runs the next trial, whatever the timeout.
@@ -115,6 +117,12 @@ class LiveTrials(Here):
         """See :class:`Executor`."""
         found, self._remarks = self._remarks, []
         return found
+
+    def lost_hosts(self) -> list[str]:
+        """See :class:`Executor`."""
+        if self.session.cluster.embedded or not run.session_alive(self.session):
+            return []
+        return self._losses.new(self.session.pool.lost)
 
     def _attempt(self, trial: Trial) -> Result:
         try:

@@ -76,6 +76,7 @@ class Order(msgspec.Struct, frozen=True):
     floor: Floor | None = None
     lost: frozenset[str] = frozenset()
     hidden: dict[str, str] = {}
+    ray_is_behind: bool = False
 
 
 def _lane(pipe: Connection, way: Way | None, entry: str, bundle: bytes) -> None:
@@ -100,7 +101,8 @@ def _lane(pipe: Connection, way: Way | None, entry: str, bundle: bytes) -> None:
             remember(order.hidden)
             result = run_granted(session, order.trial, entry, order.machines, order.floor)
             if result.cpus is not None:
-                result = msgspec.structs.replace(result, cpus=msgspec.structs.replace(result.cpus, side_by_side=True))
+                cpus = msgspec.structs.replace(result.cpus, side_by_side=True, after_lost_host=order.ray_is_behind)
+                result = msgspec.structs.replace(result, cpus=cpus)
             pipe.send((signed(result), result.error is not None, session.pool.lost - order.lost))
 
 
@@ -254,8 +256,9 @@ class Lanes(Executor):
         self._lanes[pipe] = _Lane(self._lanes[pipe].process, job, machines, job.demand)
         order = Order(job.trial)
         if self._trials is not None:
-            lost = frozenset(self._trials.session.reservations.lost)
-            order = Order(job.trial, machines, self._floors[_floor_key(job.trial)], lost, hidden_values(job.trial))
+            reservations, floor = self._trials.session.reservations, self._floors[_floor_key(job.trial)]
+            behind = reservations.ray_is_behind and not machines
+            order = Order(job.trial, machines, floor, frozenset(reservations.lost), hidden_values(job.trial), behind)
         with suppress(OSError):  # collect notices that it has died
             pipe.send_bytes(msgspec.json.encode(order))
 
@@ -422,6 +425,10 @@ class Live(Executor):
             self._explains_limit = False
             found.append(limit_reached(self._most))
         return found
+
+    def lost_hosts(self) -> list[str]:
+        """See :class:`Executor`."""
+        return self._trials.lost_hosts()
 
     def close(self) -> None:
         """See :class:`Executor`."""

@@ -25,6 +25,7 @@ from ..waiting import EMPTY_FACTOR, limits, no_worker
 from .cluster import all_reserved, check_simulation, has_cluster
 from .cluster import connect as connect
 from .executor import RETRIES, ClusterLost, Done, Executor, Lost, Tag
+from .losses import Losses
 from .worker import ENTRY, bundle_of, run_encoded, start_worker
 
 WORTH_RAY = 64
@@ -187,6 +188,7 @@ class RayTasks(Executor):
         self._fallen_back: Processes | None = None
         self._remarks: list[str] = []
         self._lost: list[Done] = []
+        self._lost_hosts: list[str] = []
         self._limits = limits(wait_s)
         self._checked = self._counted = 0.0
         self._had_cores = time.monotonic()
@@ -208,6 +210,7 @@ class RayTasks(Executor):
             connect(self.address)
         self._unwatch()
         self._watchdog = gcs.Watchdog()
+        self._losses = Losses()
         cores = self._count_cores()
         self.name = f"Ray tasks on {self.workers} cores" if cores else "Ray tasks"
         embedded = self.owned and self.address is None
@@ -286,6 +289,7 @@ class RayTasks(Executor):
             return []
         if time.monotonic() - self._counted >= CHECK_S:
             self._watch_cluster()
+            self._lost_hosts += self._losses.new()
         done: list[Done] = []
         for reference in ready:
             try:
@@ -296,6 +300,7 @@ class RayTasks(Executor):
                     break
                 cause = str(getattr(error, "cause", None) or error)  # Ray's wrapper begins with a coloured header
                 answer = Lost(f"its Ray task died ({''.join(cause.strip().splitlines()[:1])})")
+                self._lost_hosts += self._losses.new()
             if not isinstance(answer, bytes | Lost):  # a machine that joined later, and would fail every trial at once
                 raise HarnessError(f"{answer[0]} cannot run the code: {answer[1]}")
             done.append((self.running.pop(reference), answer))
@@ -350,6 +355,11 @@ class RayTasks(Executor):
     def remarks(self) -> list[str]:
         """See :class:`Executor`."""
         found, self._remarks = self._remarks, []
+        return found
+
+    def lost_hosts(self) -> list[str]:
+        """See :class:`Executor`."""
+        found, self._lost_hosts = self._lost_hosts, []
         return found
 
     def close(self) -> None:

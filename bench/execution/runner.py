@@ -22,6 +22,7 @@ from ..results.store import Row
 from ..stats.assess import failed
 from ..trial import Result, Trial
 from .executor import RETRIES, Answer, Executor, Lost, Tag
+from .losses import announcement
 from .plan import J, Plan
 from .preloads import live_preload_s
 from .recorder import Recorder
@@ -137,6 +138,7 @@ class Runner(Generic[J]):
         self.recorder = recorder
         self.took = {"sim": Mean(), "ray": Mean()}
         self._finished, self._remark = finished, remark
+        self._lost_hosts: list[str] = []  # the next row stores them
 
     def expected_s(self, trial: Trial) -> float:
         """Return the expected seconds for this trial. For a simulated trial it is 0 until one has finished."""
@@ -183,6 +185,9 @@ class Runner(Generic[J]):
 
         try:
             for finished in _run_tasks(take, active, lambda item: started(item[1]), withdrawn):
+                if hosts := active.lost_hosts():
+                    self._lost_hosts += hosts
+                    self._remark(announcement(hosts))
                 rows = [(task.item[1], self._row(task, answer, active)) for task, answer in finished]
                 self.recorder.add([row for _, row in rows])
                 self._finished(rows)
@@ -203,7 +208,8 @@ class Runner(Generic[J]):
             # With one slot no trial waits in a queue, so it is timed here, which includes starting its actors.
             took_s = time.monotonic() - task.began if executor.slots == 1 else task.occupied_s or result.took_s
             self.took[job.trial.runtime].add(took_s)
-        return self.recorder.row(key, job, msgspec.structs.replace(result, reruns=task.reruns))
+        hosts, self._lost_hosts = tuple(self._lost_hosts), []
+        return self.recorder.row(key, job, msgspec.structs.replace(result, reruns=task.reruns, lost_hosts=hosts))
 
 
 class _Queue(Generic[J]):

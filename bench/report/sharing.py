@@ -28,7 +28,7 @@ def shared_cores(trial: Result) -> bool:
     """Whether a live trial had more nodes or processes than CPUs."""
     if trial.runtime != "ray" or trial.spec.existing is not None:
         return False
-    short = trial.cpus is not None and trial.cpus.reserved < trial.cpus.processes
+    short = trial.cpus is not None and trial.cpus.available < trial.cpus.processes
     return short or nodes_per_process(trial) > 1 or any(0 < host.cores < len(host.nodes) for host in hosts_of(trial))
 
 

@@ -54,7 +54,9 @@ def doubts(result: Result) -> list[Doubt]:
     if result.floor is not None and result.floor.disturbed:
         text = f"other programs used {result.floor.load:.0%} of the CPU time while the floor was measured"
         found.append(Doubt("floor", f"{text}, so the true floor is higher"))
-    if result.cpus is not None and not result.cpus.reserved:
+    if result.cpus is not None and result.cpus.after_lost_host:
+        found.append(Doubt("lost_host", "Ray had yet to notice a lost host, so it reserved no CPUs for the trial"))
+    elif result.cpus is not None and not result.cpus.reserved:
         found.append(Doubt("unreserved", "other work held the cluster's CPUs, so the trial shared cores with it"))
     if result.bias is not None:
         found += _of_harness(result, result.bias)

@@ -59,7 +59,7 @@ def _room(probe: Result, cores: int) -> tuple[int, str]:
     """The number of generators that have a CPU beside the servers, and a clause on those CPUs."""
     assert probe.bias is not None
     if probe.cpus is not None and not probe.member_hosts:
-        if probe.cpus.reserved < min(probe.cpus.processes, probe.cpus.cluster):
+        if probe.cpus.available < min(probe.cpus.processes, probe.cpus.cluster):
             return 0, "other work held the cluster's CPUs"
         servers = probe.cpus.processes - (probe.spec.generators or 1)
         return probe.cpus.cluster - servers, f"Ray has {plural(probe.cpus.cluster, 'CPU')}"

@@ -401,6 +401,7 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
         link_delays: the one-way delay that ordered links delivered between ``servers``, and to and from ``clients``.
         cpus: what Ray reserved for it; None if it was simulated, or ran without Ray.
         reruns: how often a sweep started it again because its host or its worker process was lost.
+        lost_hosts: the addresses of the hosts that its sweep or study lost since the trial before it.
         history: path of the Parquet file, relative to the run's folder; empty if not stored.
         capacity: in a sweep with ``rate=max``, what the search found whose last probe this is. Others lack the field.
         files: the history and logs of a live trial by file name, only on their way from a worker to a sweep's folder.
@@ -487,6 +488,7 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
     untried: dict[str, str] = {}
     cpus: Cpus | None = None
     reruns: int = 0
+    lost_hosts: tuple[str, ...] = ()
     took_s: float = 0.0
     history: str = ""
     error: str | None = None

@@ -280,10 +280,11 @@ class Cpus(msgspec.Struct, frozen=True, kw_only=True):
 
     Attributes:
         processes: of its nodes and its load; it asked for one CPU each.
-        reserved: fewer if the cluster was too small, so that processes shared cores; 0 if other work held the CPUs.
+        reserved: fewer if the cluster was too small, so that processes shared cores; 0 if Ray granted none.
         side_by_side: whether other trials of its sweep could run at the same time, on other CPUs.
         nodes_per_process: the most nodes in one process; 0 in results up to release 0.3.0.
         cluster: all CPUs that Ray had, in use or not; 0 in those results too.
+        after_lost_host: Ray granted none because it had yet to notice a lost host, and not because of other work.
     """
 
     processes: int
@@ -291,6 +292,12 @@ class Cpus(msgspec.Struct, frozen=True, kw_only=True):
     side_by_side: bool = False
     nodes_per_process: int = 0
     cluster: int = 0
+    after_lost_host: bool = False
+
+    @property
+    def available(self) -> int:
+        """The CPUs that the trial's processes had between them, as far as is known."""
+        return min(self.processes, self.cluster) if self.after_lost_host else self.reserved
 
 
 class Projection(msgspec.Struct, frozen=True, kw_only=True):

@@ -17,6 +17,7 @@ from ..errors import EXIT_HARNESS, EXIT_THRESHOLD, EXIT_UNKNOWN, EXIT_VALID, EXI
 from ..execution.runner import stop_on_sigterm
 from ..literal import escaped_output
 from ..provenance import provenance
+from ..report import lost_hosts
 from ..report.reservations import reservations
 from ..results import mirror
 from ..results.grid import axis_title, listed
@@ -201,6 +202,8 @@ class Tuning:
             rest.append(stability.told(again_and_again, finalists, len(study.across) or 1))
         if void := advice.all_void(rows):
             lead, rest = void, []
+        stored = measuring.log.of_version(measuring.identity)
+        lead += map(advice.Doubt, lost_hosts.told([each.result for each in stored if each.result is not None]))
         lines = (*lead, *rest)
         if study.system and (caveat := study.systems[study.system].caveat):
             lines += (caveat,)

@@ -17,7 +17,7 @@ import numpy as np
 from ..errors import UsageError
 from ..history.readers.text import json_text
 from ..provenance import code_version, provenance
-from ..report import sharing
+from ..report import lost_hosts, sharing
 from ..results.store import RunFolder
 from ..stats.significance import p_value
 from ..units import plural
@@ -185,6 +185,7 @@ def compared(
     answer = _answer(study, result, rows, orders, broken, len(every), violations, stuck, void)
     answer += [f"Live, {each.title} did {lost}." for each in chosen if (lost := harm_of(live[each.name]).text())]
     answer += sharing.cautions([(each.title, [one.result for one in live[each.name] if one.result]) for each in chosen])
+    answer += lost_hosts.told([one.result for one in every if one.result])
     return LiveResult(
         answer=tuple(answer),
         rows=tuple(rows),

@@ -116,11 +116,37 @@ def test_trials_of_a_lost_host_run_again_and_are_counted(roomy: Hosts, tmp_path:
     result = SweepResult.load(tmp_path / "run")
     assert sorted(row.result.seed for row in result.rows) == list(range(1, 9))
     assert 1 <= sum(row.result.reruns for row in result.rows) <= 2
-    assert "ran again after the loss of a host" in first_screen(result)
+    lost = roomy.workers[1].ip
+    assert [host for row in result.rows for host in row.result.lost_hosts] == [lost]
+    assert said.count(f"Lost the host {lost}") == 1 and "other work" not in said
+    assert f"{lost} was lost" in first_screen(result) and "ran again after the loss of a host" in first_screen(result)
     ends = sorted(row.finished for row in result.rows)
     gap_s = max(later - earlier for earlier, later in pairwise(ends))
     print(f"no trial ended for {gap_s:.0f} s")
     assert gap_s < RAYS_DETECTION_S, "the sweep waited until Ray declared the host dead"
+
+
+@pytest.mark.parametrize(
+    ("command", "begun"),
+    [
+        ("sweep abd nodes=3 --rate 50 --duration 1 --live 4 --no-floor --jobs 1", "live nodes 3"),
+        ("tune abd nodes=3 rate=40,60 --duration 1 --seeds 2 --confirm 2 --want p99 --no-floor", "running the trial"),
+        ("sweep raft --runtime sim --rate 2000 --duration 5 --seeds 40", "sim "),
+    ],
+    ids=["sweep", "study", "simulation"],
+)
+def test_a_lost_host_is_named_and_is_not_taken_for_other_work(
+    namespaces: None, tmp_path: Path, command: str, begun: str
+) -> None:
+    words = ["python", "-m", "bench", *command.split(), "--address", "auto", "--plain"]
+    with three_hosts(tmp_path, cpus=2) as hosts, hosts.head.start(*words, cwd=tmp_path, **PIPED) as driver:
+        until(driver, begun)
+        os.kill(hosts.workers[1].pid, signal.SIGKILL)
+        said = " ".join(driver.communicate()[0].split())
+    lost = hosts.workers[1].ip
+    assert driver.returncode == 0, said
+    assert said.count(f"Lost the host {lost}") == said.count(f"{lost} was lost") == 1, said
+    assert "other work" not in said.lower() and "0 CPUs" not in said, said
 
 
 PARTLY_BUSY = """

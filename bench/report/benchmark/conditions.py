@@ -18,7 +18,7 @@ from ...trial import Result, Trial
 from ...trial.programs import is_program
 from ...units import plural
 from ...workload.spec import Workload
-from .. import live, model, sharing, single_trial
+from .. import live, lost_hosts, model, sharing, single_trial
 from ..differences import differences
 from ..schedule import fault_notes, remarks
 from ..setup import client_delay_text, differing_loads, faults_text, network_parts, operations_text, placements
@@ -63,8 +63,7 @@ def doubts(result: SweepResult, groups: Sequence[Group], measures: Sequence[Meas
     said = [*(f"Warning: {each}." for each in warnings.values()), *disturbance.cautions(result, measures)]
     cells = [(group.name, group.trials) for group in groups]  # a single run has none
     said += sharing.cautions(cells or [("", [row.result for row in result.rows])])
-    if repeated := sum(row.result.reruns > 0 for row in result.rows):
-        said.append(f"{plural(repeated, 'trial')} ran again after the loss of a host or a worker process.")
+    said += lost_hosts.told([row.result for row in result.rows])
     if idle := sum(_cut_nothing(row.result) for row in result.rows):
         said.append(f"In {plural(idle, 'trial')}, the partitions cut no message.")
     trials = [(group, each) for group in groups for each in group.trials if each.trial == "void" or overloaded(each)]
@@ -185,10 +184,10 @@ def _where(result: SweepResult) -> str:
     if size and len(cores) > 1:  # Containers and virtual machines may report the same cores.
         text += f" Each host reports {plural(next(iter(cores.values())), 'core')}."
     reservations = [trial.cpus for trial in trials if trial.cpus is not None]
-    if short := [each for each in reservations if each.reserved < each.processes]:
-        worst = min(short, key=lambda each: each.reserved / each.processes)
+    if short := [each for each in reservations if each.available < each.processes]:
+        worst = min(short, key=lambda each: each.available / each.processes)
         some = f" in {plural(len(short), 'trial')}" * (len(short) < len(trials))
-        had = f"{plural(worst.reserved, 'CPU')} for {worst.processes} processes"
+        had = f"{plural(worst.available, 'CPU')} for {worst.processes} processes"
         text += f" Processes shared cores{some}: Ray had {had}."
     elif crowded := [name for name, count in cores.items() if 0 < count < nodes[name]]:
         text += " Processes shared cores" + f" on {len(crowded)} of them" * (len(cores) > 1) + "."

@@ -54,6 +54,20 @@ def test_a_lost_trial_runs_again_and_its_one_row_says_how_often(runner, executor
     assert [(row.result.error, row.result.reruns) for row in rows] == [(error, reruns), (None, 0)]
 
 
+class LosingAHost(Losing):
+    def lost_hosts(self) -> list[str]:
+        return ["10.0.0.3"] if self.losses == 0 else []
+
+
+def test_a_lost_host_is_announced_before_its_trial_runs_again_and_is_stored_once(tmp_path: Path) -> None:
+    (folder := RunFolder(tmp_path)).create()
+    seen: list[str] = []
+    runner = Runner(Recorder(folder, "v", "v", 1), lambda rows: seen.extend(["row"] * len(rows)), seen.append)
+    runner.run(seeds(2), lambda: LosingAHost(1))
+    assert "10.0.0.3" in seen[0] and seen[1:] == ["row", "row"]
+    assert [row.result.lost_hosts for row in folder.rows()] == [("10.0.0.3",), ()]
+
+
 def test_no_executor_starts_for_trials_that_are_done(runner: Runner[Job]) -> None:
     def unwanted() -> Executor:
         pytest.fail("nothing has to run")

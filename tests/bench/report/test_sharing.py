@@ -13,6 +13,7 @@ from bench.cli.summary import print_summary
 from bench.compare import Side, compare
 from bench.report.first_screen import opening
 from bench.report.render import single
+from bench.report.sharing import shared_cores
 from bench.sweep import Description, Row, SweepResult
 from bench.trial import Bias, MachineBias, Result, Trial
 from bench.trial.harness import Cpus
@@ -49,6 +50,17 @@ def cautions(*results: Result) -> str:
     points = tuple({"nodes": nodes} for nodes in dict.fromkeys(each.nodes for each in results))
     sweep = SweepResult(Path("run"), Description(name="t", question="?", points=points, live=1), rows)
     return " ".join(opening(sweep, "", None).cautions)
+
+
+def test_a_trial_without_cpus_blames_a_lost_host_or_other_work_but_not_both() -> None:
+    def unreserved(**more: Any) -> Result:
+        return msgspec.structs.replace(ran(3), cpus=Cpus(processes=4, reserved=0, cluster=4, **more))
+
+    repeated = msgspec.structs.replace(unreserved(after_lost_host=True), reruns=1, lost_hosts=("10.0.0.7",))
+    said = cautions(repeated, unreserved(after_lost_host=True), ran(3))
+    assert "10.0.0.7 was lost" in said and "2 trials ran without reserved CPUs" in said and "other work" not in said
+    assert not shared_cores(repeated) and shared_cores(unreserved())
+    assert "other work" in cautions(unreserved()) and "lost" not in cautions(unreserved())
 
 
 def test_the_cells_whose_nodes_shared_a_process_are_named() -> None:

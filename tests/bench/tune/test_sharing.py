@@ -1,4 +1,4 @@
-"""A study says so if the nodes of its live trials shared a process."""
+"""A study says so if the nodes of its live trials shared a process, or if a host was lost."""
 
 from __future__ import annotations
 
@@ -36,3 +36,28 @@ def test_a_study_says_that_its_nodes_shared_a_process(
     monkeypatch.setattr(exports, "write_report", lambda _, folder: (folder / "report.html",))
     api.execute(study, TuneOptions(out=tmp_path, jobs=1, plain=True, **how))
     assert "Nodes shared a process" in " ".join(capsys.readouterr().out.split())
+
+
+class Shrinking(Here):
+    """A cluster that loses a host during the study's first trial."""
+
+    def __init__(self, entry: str) -> None:
+        super().__init__(entry)
+        self.hosts = ["10.0.0.7"]
+
+    def lost_hosts(self) -> list[str]:
+        lost, self.hosts = self.hosts, []
+        return lost
+
+
+@pytest.mark.parametrize("how", [{"runtime": "ray"}, {"live": 2}], ids=["searched live", "repeated live"])
+def test_a_study_names_a_lost_host_in_its_progress_and_in_its_answer(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], how: dict
+) -> None:
+    study = studies.trials(candidates=3, confirm=2, finalists=1, sampler="random")
+    monkeypatch.setattr(measuring, "choose_live", lambda *_, **__: Shrinking(study.entry))
+    monkeypatch.setattr(measuring, "check_live", lambda *_: None)
+    monkeypatch.setattr(exports, "write_report", lambda _, folder: (folder / "report.html",))
+    api.execute(study, TuneOptions(out=tmp_path, jobs=1, plain=True, **how))
+    said = " ".join(capsys.readouterr().out.split())
+    assert said.count("Lost the host 10.0.0.7") == said.count("10.0.0.7 was lost") == 1

@@ -16,7 +16,6 @@ import msgspec
 from ....errors import HarnessError, UsageError
 from ....provenance import code_version
 from ... import gcs
-from ...address import answers_http2
 from ...embedded import namesake
 from ..machine.bootstrap import machine_id
 from ..orders import Greeting
@@ -201,11 +200,9 @@ class Pool:
             return []
         alive = {place.node: place for place in shipping.machines()}
         known = alive | self._places
-        gone = [
-            place
-            for place in (known[node] for node in dict.fromkeys(machines) if node in known)
-            if place.node not in alive or not answers_http2(place.ip, place.port, LOST_S)
-        ]
+        asked = [known[node] for node in dict.fromkeys(machines) if node in known]
+        silent = shipping.silent([place for place in asked if place.node in alive], LOST_S)
+        gone = [place for place in asked if place.node not in alive or place in silent]
         for place in gone:
             self.lost.add(place.node)
             self._places.pop(place.node, None)
@@ -286,8 +283,9 @@ class Pool:
         import ray
 
         worker.alive = False
-        if (worker.restarts or not worker.here) and ray.is_initialized() and not gcs.died():
-            ray.kill(worker.actor)  # Ray has to know before the process dies, else it starts another
+        if ray.is_initialized() and not gcs.died():
+            # Ray has to know before the process dies. Otherwise it blames a lack of memory, and may start another.
+            ray.kill(worker.actor)
         self.signals.discard(worker)
         self._forget(worker)
 

@@ -22,7 +22,7 @@ from ....trial.demand import Demand
 from ....units import plural
 from ....waiting import EMPTY_FACTOR, Limits, limits, no_worker, too_few_machines
 from ... import gcs
-from ..workers.shipping import ZONE, machines
+from ..workers.shipping import SUSPECT_S, ZONE, Place, machines, silent
 from .fitting import Fit, Request, fit, ways_to_pack
 from .watch import raylet_pid
 
@@ -83,17 +83,20 @@ class Reservations:
 
     Attributes:
         lost: Ray nodes to avoid. Ray itself notices a lost machine only after 15 to 65 s.
+        ray_is_behind: whether the last :meth:`wait` got no CPUs because Ray had yet to notice one.
     """
 
     def __init__(self, name: str = "session", wait_s: float | None = None, besides: Collection[str] = ()) -> None:
         self.name = name
         self.lost = set(besides)
+        self.ray_is_behind = False
         self._besides = frozenset(besides)
         self._wait_s = wait_s
         limits(wait_s)  # refuses an invalid one before Ray starts
         self._idle: list[Reservation] = []
         self._lent: set[Reservation] = set()
         self._freed_at = -math.inf  # a request that waited for our own CPUs can be placed only from then on
+        self._probed_at = -math.inf
         self._lock = threading.RLock()
         self._timer: threading.Timer | None = None
 
@@ -143,11 +146,18 @@ class Reservations:
                 reservation, asked = self._covering(offer.possible), []
                 placing = time.monotonic() - max(reservation.asked_at, self._freed_at) < PLACING_S
                 if found := reservation.machines(LOOK_S if placing or said else 0.0):
+                    self.ray_is_behind = False
                     break
                 if placing:
                     continue
-                if self._ray_is_behind():
+                was_behind, self.ray_is_behind = self.ray_is_behind, self._ray_counts_a_lost_machine()
+                if self.ray_is_behind:
                     break
+                if was_behind:  # Ray has only now returned to our request
+                    self._freed_at = time.monotonic()
+                    continue
+                if time.monotonic() - self._probed_at >= SUSPECT_S and self._find_silent_machines(hosts):
+                    continue
                 if waited >= (limit := self._limits.busy_s):
                     if limit:
                         _say("Other work still holds the CPUs, so trials share them with it.")
@@ -157,7 +167,14 @@ class Reservations:
                 said = _announce(said, f"{limit:g} s (--wait) for {needed}", "other work is using them")
             return self._lend(reservation), found
 
-    def _ray_is_behind(self) -> bool:
+    def _find_silent_machines(self, hosts: Sequence[Place]) -> bool:
+        """Add those that do not answer to :attr:`lost`. Ray may be waiting for one that no trial of ours has used."""
+        found = silent(hosts, SUSPECT_S) if len(hosts) > 1 else []
+        self.lost.update(host.node for host in found)
+        self._probed_at = time.monotonic()
+        return bool(found)
+
+    def _ray_counts_a_lost_machine(self) -> bool:
         """Whether Ray still counts a lost machine as alive.
 
         Ray places one group at a time. If it has turned to a machine that is silent, no group is placed until it has

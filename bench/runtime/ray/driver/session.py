@@ -152,7 +152,13 @@ class RaySession:
             zones, nodes_per_process = self._layout(demand)
             reserved = min(len(zones), len(self.pool.reserved))
             cluster = sum(place.cpus for place in machines(self.pool.lost))
-            yield Cpus(processes=len(zones), reserved=reserved, nodes_per_process=nodes_per_process, cluster=cluster)
+            yield Cpus(
+                processes=len(zones),
+                reserved=reserved,
+                nodes_per_process=nodes_per_process,
+                cluster=cluster,
+                after_lost_host=self.reservations.ray_is_behind,
+            )
 
     def _clear_reservation(self) -> None:
         self._reserved_places, self.pool.reserved = None, ()

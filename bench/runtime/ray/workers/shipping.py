@@ -12,7 +12,8 @@ import functools
 import importlib
 import inspect
 from collections import Counter
-from collections.abc import Callable, Collection, Iterable, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -30,6 +31,8 @@ LOOK_S = 60.0
 """Seconds that machines may take to answer; most of it is the start of a Python process."""
 SUSPECT_S = 5.0
 """Seconds of waiting for a machine after which it is probed, and that it then has to answer."""
+MOST_PROBES = 32
+"""Machines that are probed at once."""
 REMOVE_S = 5.0
 
 
@@ -109,6 +112,13 @@ def machines(lost: Collection[str] = ()) -> list[Place]:
         if node["Alive"] and node["NodeID"] not in lost and node["Resources"].get("CPU", 0) > 0
     ]
     return sorted(found, key=_order)
+
+
+def silent(places: Sequence[Place], timeout_s: float) -> list[Place]:
+    """Those of these machines whose Ray does not answer in time."""
+    with ThreadPoolExecutor(MOST_PROBES) as threads:
+        answered = threads.map(lambda place: answers_http2(place.ip, place.port, timeout_s), places)
+        return [place for place, answers in zip(places, answered, strict=True) if not answers]
 
 
 def require_reachable(places: Iterable[Place], timeout_s: float = PROBE_S) -> None:
