@@ -33,6 +33,8 @@ RETRY = 50_000_000
 """Nanoseconds after which a closed loop tries again if its client is down."""
 MOST_COMPARED = 250_000
 """Rows of a history up to which a final read looks for missing writes in it. The process answers nothing meanwhile."""
+CATCH_UP = 5_000_000
+"""Nanoseconds for which overdue operations are started in one go. The process answers nothing meanwhile."""
 _LATENESS_SAMPLES = 20_000
 
 _encode = msgspec.msgpack.Encoder().encode
@@ -81,6 +83,8 @@ class Generator:
         self._probes: set[int] = set()  # operations of the liveness phase that are in flight
         self._probes_left: dict[int, int] = {}
         self._served: asyncio.Event = asyncio.Event()
+        self._caught_up = asyncio.Event()  # unset while overdue operations wait for their start
+        self._caught_up.set()
         self._lateness: array[int] = array("q")
         self._cpu_began = 0
         self._cpu = 0.0
@@ -149,14 +153,20 @@ class Generator:
     # --- operations --------------------------------------------------------------------------------------------------
 
     def _next_arrival(self) -> None:
-        """Start all operations that are due, and set an alarm for the next. Each keeps its intended start time."""
+        """Start the operations that are due, and set an alarm for the next. Each keeps its intended start time."""
+        until = self._now() + CATCH_UP
         while (arrival := self.load.next_arrival()) is not None:
             intended, client = arrival
             now = self._now()
             if intended > now:
                 self._alarm.at(self._started + intended, self._on_arrival_due, client, intended)
+                break
+            if now > until:
+                self._caught_up.clear()
+                self._alarm.at(self._started + now, self._on_arrival_due, client, intended)
                 return
             self._begin(client, intended, now)
+        self._caught_up.set()
 
     def _on_arrival_due(self, client: int, intended: int) -> None:
         self._begin(client, intended, self._now())
@@ -290,18 +300,17 @@ class Generator:
         return final_read(self.load, order.copies)
 
     async def _probe(self, limit: int, final: FinalRead | None) -> list[str]:
-        self._final = final
-        self._probing = True
         self._probes.clear()
-        self._served.clear()
         self._probes_left = dict.fromkeys(self._mine, PROBES)
-        for client in self._probes_left:
-            self._start_next_operation(client)
-        try:
+        with suppress(TimeoutError):
             async with asyncio.timeout(limit / 1e9):
+                await self._caught_up.wait()  # or the rest of the load would become probes, which are never shed
+                self._final = final
+                self._probing = True
+                self._served.clear()
+                for client in self._probes_left:
+                    self._start_next_operation(client)
                 await self._served.wait()
-        except TimeoutError:
-            pass
         late = [self._clients[client].name for client, left in self._probes_left.items() if left > 0]
         self._probes_left = dict.fromkeys(self._probes_left, 0)
         return late

@@ -16,6 +16,7 @@ import pytest
 from bench.history import FAIL, INFO, OK
 from bench.runtime.ray.links.codec import MAX_FRAME
 from bench.runtime.ray.machine.alarm import Alarm
+from bench.runtime.ray.node import generator as generator_module
 from bench.runtime.ray.node import stage as stage_module
 from bench.runtime.ray.node.clients import ROUNDS
 from bench.runtime.ray.node.local import TO_SERVERS
@@ -95,10 +96,10 @@ def toy(monkeypatch: pytest.MonkeyPatch) -> None:
 class Rig:
     """A generator of three clients. ``frames``: what it has sent to the server, as (client, message)."""
 
-    def __init__(self, folder: Path, alarm: Alarm) -> None:
+    def __init__(self, folder: Path, alarm: Alarm, duration_s: int = 3600, **load: Any) -> None:
         self.frames: list[list[tuple[int, int]]] = []
-        workload = Workload(clients=len(CLIENTS), mix=PRESETS["write-only"])
-        trial = Trial(protocol="toy", runtime="ray", nodes=1, duration=3600 * 10**9, workload=workload)
+        workload = Workload(clients=len(CLIENTS), mix=PRESETS["write-only"], **load)
+        trial = Trial(protocol="toy", runtime="ray", nodes=1, duration=duration_s * 10**9, workload=workload)
         peers = Peers(1, (Address("h1", 1, "", 0, ("n1",)),))
         plan = Plan(trial, b"token", "g1", 1, CLIENTS, ("n1",), CLIENTS, str(folder), peers, generate=True)
         self.stage = Stage(plan, alarm, "here")
@@ -132,6 +133,31 @@ def run(scenario: Callable[[Rig], Awaitable[None]], folder: Path) -> None:
             await until(lambda: rig.frames)
             assert rig.frames == [[(1, 1), (2, 2), (3, 3)]]
             await scenario(rig)
+        finally:
+            rig.stage.close()
+            alarm.close()
+
+    asyncio.run(main())
+
+
+def test_a_generator_that_is_behind_answers_meanwhile_and_probes_only_after_its_load(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(generator_module, "CATCH_UP", -1)  # each operation takes too long
+
+    async def main() -> None:
+        alarm = Alarm(asyncio.get_running_loop())
+        rig = Rig(tmp_path, alarm, duration_s=1, rate=500.0, arrival="constant")
+        generator = rig.stage.generator
+        try:
+            generator.start(monotonic_ns() - 10**9)
+            while not generator.load.open_count:
+                await asyncio.sleep(0)
+            assert generator.load.open_count < 500
+            probing = asyncio.ensure_future(generator.probe(60 * 10**9))
+            await until(lambda: generator.load.open_count == 500 + len(CLIENTS))
+            probing.cancel()
+            assert len(generator.end().lateness) == 500, "each was started as a part of the load"
         finally:
             rig.stage.close()
             alarm.close()
