@@ -181,8 +181,9 @@ DATA_BYTES: Final = Limit(
 IN_FLIGHT_BYTES: Final = Limit(
     "in_flight_bytes", 2 * GIB, "bytes",
     "Memory of one load generator for requests in flight, at 4 KiB and two values each. Requests beyond it are shed "
-    "with a warning. Within it, an open loop may have 10,000 in flight, or 0.2 s of its load plus eight round trips "
-    "and its stated service time. With faults, it may have at least 10 s more.",
+    "with a warning. Within it, an open loop may have 0.2 s of its load in flight, plus eight round trips and its "
+    "stated service time. With faults, it may have at least 10 s more. It may always have 10,000 requests, or as many "
+    "as fit into an eighth of this memory.",
 )  # fmt: skip
 RATE: Final = Limit(
     "rate", 10_000_000, "operations per second", "Rate of an open loop.",

@@ -18,6 +18,9 @@ QUEUE_S = 0.2
 """Seconds of load that may queue without a fault. A longer queue only makes an overloaded trial slower and larger."""
 REQUEST_BYTES = 4096
 """The memory that a request in flight takes in its generator, without its values."""
+SPARE_PART = 8
+"""Requests that the rate does not need may fill one part in so many of the memory. Under an overload with large values,
+filling all of it would take the generator seconds, and make it late."""
 
 
 class InFlight(NamedTuple):
@@ -46,12 +49,18 @@ def in_flight(trial: Trial, family: Family) -> InFlight:
         wanted = InFlight(math.ceil(Rates(load.rate, trial.faults).peak * waits_s), f"or {waits_s:.3g} s of load")
     memory = limits.IN_FLIGHT_BYTES
     fitting = max(1, trial.generators) * max(1, memory.most // (REQUEST_BYTES + 2 * load.value_bytes))
-    if fitting < max(wanted.most, MAX_OPEN):
-        reason = f"for {memory.most / limits.MIB:,.0f} MiB of memory per generator, which {memory.variable} raises"
-        return InFlight(fitting, reason)
-    if wanted.most < MAX_OPEN and load.rate:
-        return InFlight(MAX_OPEN, f"or {MAX_OPEN / load.rate:.3g} s of load")
-    return wanted._replace(most=max(wanted.most, MAX_OPEN))
+    if wanted.most > fitting:
+        return InFlight(fitting, _memory_reason(memory.most))
+    spare = min(MAX_OPEN, fitting // SPARE_PART)
+    if wanted.most >= spare or not load.rate:
+        return wanted._replace(most=max(wanted.most, spare))
+    if spare < MAX_OPEN:
+        return InFlight(spare, _memory_reason(memory.most // SPARE_PART))
+    return InFlight(spare, f"or {spare / load.rate:.3g} s of load")
+
+
+def _memory_reason(size: int) -> str:
+    return f"for {size / limits.MIB:,.0f} MiB of memory per generator, which {limits.IN_FLIGHT_BYTES.variable} raises"
 
 
 def _waits_s(trial: Trial, family: Family) -> float:

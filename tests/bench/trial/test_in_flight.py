@@ -20,7 +20,7 @@ def limit_of(**options: Any) -> InFlight:
     return in_flight(bench.make_trial("raft", runtime="ray", duration="5s", **options), load_family("raft"))
 
 
-@pytest.mark.parametrize("options", [{}, {"rate": 50_000}, {"rate": 900, "fault": CRASH}, {"value_bytes": 10**5}])
+@pytest.mark.parametrize("options", [{}, {"rate": 50_000}, {"rate": 900, "fault": CRASH}, {"value_bytes": 10**4}])
 def test_a_light_load_keeps_ten_thousand(options: dict[str, Any]) -> None:
     assert limit_of(**options).most == MAX_OPEN
 
@@ -51,10 +51,13 @@ def test_memory_limits_each_generator_and_the_warning_names_its_variable(monkeyp
     assert limit_of(**heavy).most == 1
 
 
-@pytest.mark.parametrize("rate", [100, 2000, 200_000])
-def test_large_values_stay_within_the_memory_at_any_rate(rate: int) -> None:
-    limit = limit_of(rate=rate, value_bytes=256 * 1024)
-    assert limit.most == 2 * 2**30 // (4096 + 2 * 256 * 1024) and limits.IN_FLIGHT_BYTES.variable in limit.warning
+@pytest.mark.parametrize(
+    ("options", "mebibytes"), [({"rate": 2000}, 256), ({"rate": 2000, "fault": CRASH}, 2048), ({"rate": 10**5}, 2048)]
+)
+def test_large_values_take_all_of_the_memory_only_if_the_rate_needs_it(options: dict[str, Any], mebibytes: int) -> None:
+    limit = limit_of(**options, value_bytes=256 * 1024)
+    assert limit.most == mebibytes * 2**20 // (4096 + 2 * 256 * 1024)
+    assert f"{mebibytes:,} MiB" in limit.warning and limits.IN_FLIGHT_BYTES.variable in limit.warning
 
 
 def test_generators_share_the_limit_as_they_share_the_clients() -> None:
