@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from pathlib import Path
 
 import msgspec
@@ -26,18 +27,6 @@ class Small(Here):
         return [(tag, msgspec.json.encode(msgspec.structs.replace(result, cpus=cpus)))]
 
 
-@pytest.mark.parametrize("how", [{"runtime": "ray"}, {"live": 2}], ids=["searched live", "repeated live"])
-def test_a_study_says_that_its_nodes_shared_a_process(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], how: dict
-) -> None:
-    study = studies.trials(candidates=3, confirm=2, finalists=1, sampler="random")
-    monkeypatch.setattr(measuring, "choose_live", lambda *_, **__: Small(study.entry))
-    monkeypatch.setattr(measuring, "check_live", lambda *_: None)
-    monkeypatch.setattr(exports, "write_report", lambda _, folder: (folder / "report.html",))
-    api.execute(study, TuneOptions(out=tmp_path, jobs=1, plain=True, **how))
-    assert "Nodes shared a process" in " ".join(capsys.readouterr().out.split())
-
-
 class Shrinking(Here):
     """A cluster that loses a host during the study's first trial."""
 
@@ -50,14 +39,30 @@ class Shrinking(Here):
         return lost
 
 
-@pytest.mark.parametrize("how", [{"runtime": "ray"}, {"live": 2}], ids=["searched live", "repeated live"])
-def test_a_study_names_a_lost_host_in_its_progress_and_in_its_answer(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], how: dict
-) -> None:
-    study = studies.trials(candidates=3, confirm=2, finalists=1, sampler="random")
-    monkeypatch.setattr(measuring, "choose_live", lambda *_, **__: Shrinking(study.entry))
-    monkeypatch.setattr(measuring, "check_live", lambda *_: None)
-    monkeypatch.setattr(exports, "write_report", lambda _, folder: (folder / "report.html",))
-    api.execute(study, TuneOptions(out=tmp_path, jobs=1, plain=True, **how))
-    said = " ".join(capsys.readouterr().out.split())
+Printed = Callable[[Callable[[str], Here]], str]
+
+
+@pytest.fixture(name="printed", params=[{"runtime": "ray"}, {"live": 2}], ids=["searched live", "repeated live"])
+def fixture_printed(
+    request: pytest.FixtureRequest, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> Printed:
+    """What a study prints whose live trials run on a cluster of that kind."""
+
+    def printed(cluster: Callable[[str], Here]) -> str:
+        study = studies.trials(candidates=3, confirm=2, finalists=1, sampler="random")
+        monkeypatch.setattr(measuring, "choose_live", lambda *_, **__: cluster(study.entry))
+        monkeypatch.setattr(measuring, "check_live", lambda *_: None)
+        monkeypatch.setattr(exports, "write_report", lambda _, folder: (folder / "report.html",))
+        api.execute(study, TuneOptions(out=tmp_path, jobs=1, plain=True, **request.param))
+        return " ".join(capsys.readouterr().out.split())
+
+    return printed
+
+
+def test_a_study_says_that_its_nodes_shared_a_process(printed: Printed) -> None:
+    assert "Nodes shared a process" in printed(Small)
+
+
+def test_a_study_names_a_lost_host_in_its_progress_and_in_its_answer(printed: Printed) -> None:
+    said = printed(Shrinking)
     assert said.count("Lost the host 10.0.0.7") == said.count("10.0.0.7 was lost") == 1
