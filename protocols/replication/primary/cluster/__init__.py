@@ -41,7 +41,6 @@ family = Family(
     allows=promises.allows,
     in_run=promises.in_run,
     risky_marks=(promises.SYNC_TIMEOUT,),
-    caveat=promises.caveat,
     leader=lambda view: view.role == "primary",
     lives_partitioned=promises.lives_partitioned,
     timescale=lambda config: general(config)["failover_timeout_s"] / 2,

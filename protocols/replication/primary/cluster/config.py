@@ -35,8 +35,8 @@ class ServerConfig(Parameters, frozen=True, kw_only=True, forbid_unknown_fields=
             success: it is told that the write succeeded. async: so it is, and no write waits until replicas catch up.
         flush_interval_s: seconds between two flushes of the log to disk; a crash loses what was written since the last
             one. 0 (default): each write is flushed before it is shipped or answered.
-        ship_delay_s: seconds for which a write stays on the primary before it is sent: the replication lag. A failover
-            loses these writes unless they wait for a replica. With 0 a crash loses almost nothing, unlike in practice.
+        ship_delay_s: the replication lag: seconds from when a write could be acknowledged until it is sent. A failover
+            loses these writes unless they wait for a replica. By default 50 us if none does, and otherwise 0.
         apply_delay_s: seconds from a write's arrival at a replica until reads there see it.
         apply_jitter_s: mean in seconds of a further, exponentially distributed delay before a replica applies a write.
         apply_order: commit: replicas apply writes in the order of the log. key: they apply them in parallel and keep
@@ -128,7 +128,7 @@ class ServerConfig(Parameters, frozen=True, kw_only=True, forbid_unknown_fields=
     sync_timeout_s: Delay | None = None
     on_timeout: Literal["unknown", "success", "async"] | None = None
     flush_interval_s: Delay | None = None
-    ship_delay_s: Delay = 0.0
+    ship_delay_s: Delay | None = None
     apply_delay_s: Delay = 0.0
     apply_jitter_s: Delay = 0.0
     apply_order: Literal["commit", "key"] = "commit"

@@ -33,17 +33,6 @@ def failover_loses(settings: Settings, nodes: int, happened: Happened = ANYTHING
     return " and ".join(reason for reason, applies in reasons.items() if applies)
 
 
-def caveat(server: ServerConfig, client: ClientConfig, nodes: int) -> str:
-    """See :attr:`protocols.family.Family.caveat`."""
-    settings = derive(server, nodes)
-    if settings.sync_replicas or settings.data_nodes == 1 or server.ship_delay_s:
-        return ""
-    return (
-        "replication is asynchronous, so a real failover loses about the write rate times the replication lag; this "
-        "run has no lag, so a crash may lose nothing: set the lag with --param ship_delay_s=SECONDS"
-    )
-
-
 def spare_disks(settings: Settings) -> int:
     """How many disks may be lost without an acknowledged write."""
     return min(settings.sync_replicas, settings.fewest_copies)

@@ -231,8 +231,10 @@ class Server(Node):
 
     @on_durable
     def synced(self, ctx: Context, turn: int) -> None:
-        """Reads of these entries need not wait for the disk any more."""
+        """Reads of these entries need not wait for the disk any more, and their replication lag begins."""
         self.log.on_disk(turn)
+        if self.primary is not None:
+            self.primary.shipping.synced(ctx, turn)
 
     # --- leading -----------------------------------------------------------------------------------------------------
 

@@ -37,6 +37,8 @@ STANDARD: dict[str, Any] = {
     "max_promotion_lag": None,
 }
 """The general parameters that a preset may set, and their values without one. None is derived from other values."""
+ASYNCHRONOUS_LAG_S = 0.00005
+"""The default lag of asynchronous replication. It is that of a healthy PostgreSQL; see the README."""
 LEASE_SHARE = 0.8
 """The share of the failover timeout for which a lease holds. The rest allows for the drift of clocks."""
 
@@ -71,6 +73,7 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     sync_timeout: int
     on_timeout: str
     flush_interval: int
+    ship_delay: int
     failover: str
     failover_timeout: int
     failover_jitter: float
@@ -131,7 +134,9 @@ def derive(config: ServerConfig, nodes: int) -> Settings:
     strict_copies = min(copies, values.get("strict_copies", copies)) if local else copies
     by_record = values["successor"] == "synchronous" or not local
     times: dict[str, Any] = {name[:-2]: ns(values[name]) for name in STANDARD if name.endswith("_s")}
+    lag_s = 0.0 if sync_replicas else ASYNCHRONOUS_LAG_S
     return Settings(
+        ship_delay=ns(lag_s if config.ship_delay_s is None else config.ship_delay_s),
         data_nodes=data_nodes,
         sync_replicas=sync_replicas,
         copies=copies,

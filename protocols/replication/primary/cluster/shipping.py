@@ -46,6 +46,7 @@ class Shipping:
     Attributes:
         ready: entries up to this index may be sent.
         delayed: (when it may be sent, index) of later ones.
+        syncing: (the turn that wrote it, index) of those whose lag has not begun.
         beaten: the time of the last heartbeat to all.
     """
 
@@ -56,6 +57,7 @@ class Shipping:
         self.replicas = {name: peer for name, peer in self.peers.items() if name in server.data}
         self.ready, self.armed = self.log.last, False
         self.delayed: deque[tuple[int, int]] = deque()
+        self.syncing: deque[tuple[int, int]] = deque()
 
     def beat(self, ctx: Context, commit: int) -> None:
         """Send a heartbeat to all."""
@@ -68,7 +70,18 @@ class Shipping:
 
     def appended(self, ctx: Context) -> None:
         """Note a new entry. All that arrive together leave in one batch."""
-        self.delayed.append((ctx.monotonic() + ns(self.config.ship_delay_s), self.log.last))
+        if self.server.settings.ship_delay and self.log.eager:
+            self.syncing.append((ctx.turn, self.log.last))
+        else:
+            self._delay(ctx, self.log.last)
+
+    def synced(self, ctx: Context, turn: int) -> None:
+        """Start the lag of the entries that are on disk now. Until then they could not be acknowledged either."""
+        while self.syncing and self.syncing[0][0] <= turn:
+            self._delay(ctx, self.syncing.popleft()[1])
+
+    def _delay(self, ctx: Context, index: int) -> None:
+        self.delayed.append((ctx.monotonic() + self.server.settings.ship_delay, index))
         ctx.at_batch_end()
 
     def ship(self, ctx: Context, commit: int) -> None:

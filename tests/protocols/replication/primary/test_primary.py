@@ -6,12 +6,12 @@ import subprocess
 import sys
 from typing import Any
 
+import msgspec
 import pytest
 
 from bench.checkers import harm
 from bench.errors import UsageError
-from bench.python import make_trial
-from bench.trial.claims import caveats
+from bench.trial import Result
 from bench.trial.params import build_configs
 from protocols.node import Durable, LogImage
 from protocols.replication.primary.cluster import ServerConfig, derive, family
@@ -97,17 +97,27 @@ def test_the_reason_for_lost_writes_names_each_cause(param: dict[str, Any], caus
     assert [cause for cause in causes if cause not in reason] == []
 
 
-@pytest.mark.parametrize(
-    ("param", "faults", "warns"),
-    [
-        ({"preset": "patroni"}, [CRASH], True),
-        ({"preset": "patroni"}, [], False),
-        ({"preset": "patroni", "ship_delay_s": 0.1}, [CRASH], False),
-        ({}, [CRASH], False),
-    ],
-)
-def test_asynchronous_replication_without_lag_is_noted(param: dict[str, Any], faults: list[str], warns: bool) -> None:
-    assert bool(caveats(make_trial("primary", param=param, fault=faults), family)) == warns
+def test_by_default_a_crash_loses_the_writes_of_the_lag() -> None:
+    """A write is at risk for the lag of 50 us, and for at most two syncs of 250 us that hold its message back."""
+    options = UNIQUE | {"rate": 10_000, "duration": 1, "latency": "100us"}
+
+    def mean_loss(**param: float) -> float:
+        faults = "crash n1 at 10ms", "idle at 11ms for 2s"
+        trials = [run({"sync_replicas": 0, **param}, *faults, seed=seed, **options) for seed in range(10)]
+        return sum(each.harm["lost_writes"].count for each in trials) / len(trials)
+
+    assert 10_000 * 50e-6 <= mean_loss() <= 10_000 * 550e-6
+    assert mean_loss(ship_delay_s=0) == 0
+
+
+def test_a_synchronous_commit_has_no_lag_by_default() -> None:
+    assert run({}, CRASH).trace_hash == run({"ship_delay_s": 0}, CRASH).trace_hash
+
+
+def test_a_stored_trial_keeps_the_lag_that_it_had() -> None:
+    stored = msgspec.to_builtins(run({"sync_replicas": 0}, CRASH))
+    assert "ship_delay_s" not in msgspec.convert(stored, Result).spec.params
+    assert msgspec.convert(stored | {"metrics_version": 4}, Result).spec.params["ship_delay_s"] == 0
 
 
 def test_strict_patroni_goes_on_with_the_standby_that_is_left() -> None:
