@@ -70,6 +70,8 @@ def judge(
         words = "in a run recorded here keys begin as nil, and every answer says what it saw"
         raise UsageError(f"{path}: {flag(idle[0])} has no effect: {words}")
     history = _unpacked(history, chosen)
+    if isinstance(history, History) and history.details is not None and chosen.name in ("register", "cas-register"):
+        history = operations_of(history)  # its columns only number the operations, so any order of them would pass
     if chosen.kind == "plug-in":
         history = shaped(history, model, path)
     assumes_initial = "initial" in chosen.options and told.initial is DEFAULT and not isinstance(history, History)

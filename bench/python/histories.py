@@ -24,7 +24,7 @@ def load_history(path: str | Path) -> History:
 
 
 def check_history(
-    history: History | str | Path, model: str = "register", budget_s: float = 20.0, *, format: str | None = None,
+    history: History | str | Path, model: str = "auto", budget_s: float = 20.0, *, format: str | None = None,
     encoding: str | None = None, time_unit: str | None = None, lock_value: str | None = None, **options: Any
 ) -> list[Verdict]:  # fmt: skip
     """Judge a history: one in memory, or any file or folder that ``bench check`` reads.
@@ -47,6 +47,7 @@ def check_history(
     """
     import logging
 
+    from ..checkers.examined import undecided_if_unread
     from ..checkers.judging import judge, model_of
     from ..checkers.options import options_from
     from ..checkers.recorded import AUTO
@@ -55,7 +56,8 @@ def check_history(
 
     told = options_from(options)
     if isinstance(history, History):
-        return judge(history, model_of(history) if model == AUTO else model, budget_s, told)
+        verdicts = judge(history, model_of(history) if model == AUTO else model, budget_s, told)
+        return [*map(undecided_if_unread, verdicts)]
     named = None if model == AUTO else model
     request = Request(named, told, budget_s, format, encoding, time_unit, with_harm=False, lock_value=lock_value)
     found = check(str(history), request, lambda note: logging.getLogger("bench").warning("%s: %s", history, note)).found

@@ -94,7 +94,7 @@ def test_kept_runs_are_loaded(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -
     assert one["throughput_ops_s"].tolist() == [runs[0].result.throughput_ops_s]
     stored = bench.load_history(folder)
     assert np.array_equal(stored.invoked, runs[0].operations.invoked)
-    assert [verdict.verdict for verdict in bench.check_history(folder)] == ["valid"]
+    assert {verdict.verdict for verdict in bench.check_history(folder)} == {"valid"}
 
 
 def test_a_history_without_an_answer_is_not_valid() -> None:
@@ -142,3 +142,16 @@ def test_a_sweep_refuses_an_axis_it_does_not_have(tmp_path: Path) -> None:
     with pytest.raises(UsageError, match="did you mean 'nodes'"):
         bench.run_sweep(sweep, {"node": [3]}, out=tmp_path / "never")
     assert not (tmp_path / "never").exists()
+
+
+def test_check_history_detects_the_model_and_takes_no_transactions_for_registers() -> None:
+    options = {"workload": "list-append", "duration": 0.5, "latency": "1ms"}
+    history = bench.run_trial("commit", **options).operations
+    assert [(each.name, each.verdict) for each in bench.check_history(history)] == [("list-append", "valid")]
+    with pytest.raises(UsageError, match="txn"):
+        bench.check_history(history, model="register")
+
+
+def test_a_history_without_reads_is_not_valid() -> None:
+    history = bench.run_trial("raft", mix="write=1", duration=0.2).operations
+    assert [each.verdict for each in bench.check_history(history.take(history.function == WRITE))] == ["unknown"]
