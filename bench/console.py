@@ -10,6 +10,7 @@ from rich.segment import Segment
 from rich.status import Status
 from rich.text import Text
 
+from .errors import closed_pipe_exit
 from .literal import printable
 
 
@@ -28,6 +29,11 @@ class Console(rich.console.Console):
     @file.setter
     def file(self, new_file: IO[str]) -> None:
         self._file = new_file
+
+    def on_broken_pipe(self) -> None:
+        """Rich would exit with 1, which is the code of a violation."""
+        self.quiet = True
+        raise SystemExit(closed_pipe_exit())
 
     def render_str(self, text: str, **options: Any) -> Text:
         """Escape a string before it is measured, so that the columns of a table stay aligned."""

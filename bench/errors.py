@@ -15,6 +15,7 @@ EXIT_USAGE = 2
 EXIT_UNKNOWN = 3
 EXIT_THRESHOLD = 4
 EXIT_HARNESS = 70
+EXIT_CLOSED_PIPE = 141
 
 _SEVERITY = (EXIT_HARNESS, EXIT_VIOLATION, EXIT_UNKNOWN, EXIT_THRESHOLD)
 
@@ -76,8 +77,19 @@ def storage_failure(error: BaseException) -> str | None:
     return f"{what} ({os.strerror(error.errno)}); what was stored before is kept"
 
 
+def closed_pipe_exit() -> int:
+    """End quietly once the reader of the output has left, with the code that a shell reports for SIGPIPE.
+
+    The command did not finish, so its exit code must not pass a gate.
+    """
+    os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())  # Python flushes the stream again when it exits
+    return EXIT_CLOSED_PIPE
+
+
 def storage_exit(error: OSError) -> int:
-    """Print the sentence of a :func:`storage_failure` and return the exit code; any other error is raised again."""
+    """The exit code for a closed pipe, or for a :func:`storage_failure`, which is printed. Others are raised again."""
+    if isinstance(error, BrokenPipeError):
+        return closed_pipe_exit()
     if (sentence := storage_failure(error)) is None:
         raise error
     print(f"bench: {sentence}", file=sys.stderr)

@@ -6,7 +6,6 @@ import atexit
 import gc
 import importlib
 import io
-import os
 import re
 import sys
 import time
@@ -22,6 +21,7 @@ from ..errors import (
     HarnessError,
     ProgramError,
     UsageError,
+    closed_pipe_exit,
     overlong_path,
     storage_failure,
     unknown_name,
@@ -76,7 +76,7 @@ Examples:
 
 \b
 Exit codes: 0 valid, 1 violation, 2 wrong input, 3 unknown or void,
-4 a threshold missed, 70 the harness failed, 130 interrupted.
+4 a goal missed, 70 the harness failed, 130 interrupted, 141 output closed.
 """
 
 
@@ -120,8 +120,7 @@ class Bench(click.Group):
             code = super().invoke(ctx)
             sys.stdout.flush()
         except BrokenPipeError:
-            os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
-            return 0
+            return closed_pipe_exit()
         return code
 
     def main(self, args: Sequence[str] | None = None, prog_name: str | None = None, **extra: Any) -> Any:  # type: ignore[override]

@@ -139,11 +139,24 @@ class TestHelp:
         assert (done.returncode, done.stdout) == (2, "")
         assert done.stderr.startswith("bench: unknown protocol 'rfat'")
 
-    def test_a_pipe_that_closes_is_no_error(self, tmp_path):
-        shell = f"{sys.executable} -m bench list raft | head -1; echo ${{PIPESTATUS[0]}}"
-        done = subprocess.run(["bash", "-c", shell], capture_output=True, text=True, cwd=tmp_path, check=True)
-        assert done.stderr == ""
-        assert done.stdout.splitlines()[-1] == "0"
+    @pytest.mark.parametrize(
+        "words",
+        [
+            "-m bench list raft",
+            "-m bench run raft --duration 0.2 --no-store",
+            "-m bench sweep raft --duration 0.2 --seeds 1 --runtime sim --jobs 1 --want p99<=1us",
+            "script.py --jobs 1",
+        ],
+    )
+    def test_a_command_whose_reader_has_left_ends_quietly_and_passes_no_gate(self, tmp_path, words):
+        source = "from bench.sweep import Sweep\nsweep = Sweep.of('raft', duration=0.2, seeds=1, runtime='sim')\n"
+        (tmp_path / "script.py").write_text(f"{source}if __name__ == '__main__':\n    raise SystemExit(sweep.main())\n")
+        reader, writer = os.pipe()
+        os.close(reader)
+        with os.fdopen(writer, "wb") as closed:
+            command = [sys.executable, *words.split()]
+            done = subprocess.run(command, stdout=closed, stderr=subprocess.PIPE, text=True, cwd=tmp_path, check=False)
+        assert done.returncode == 141 and "Error" not in done.stderr, done.stderr
 
 
 class TestList:
