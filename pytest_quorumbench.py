@@ -52,9 +52,10 @@ def _quorumbench_ray(pytestconfig: pytest.Config) -> Iterator[SharedRay]:
 
 @pytest.fixture
 def quorumbench(request: pytest.FixtureRequest, benchmark: BenchmarkFixture, _quorumbench_ray: SharedRay) -> Gate:
-    """Run a trial with several seeds, fail unless each is valid, and record its metric with pytest-benchmark.
+    """Run a trial with several seeds, fail unless each is valid and harmless, and record its metric.
 
-    Call it as ``quorumbench("raft", metric="p99", rounds=5, **options)``, with the options of ``bench.run_trial``.
+    Call it as ``quorumbench("raft", metric="p99", rounds=5, want="outage <= 1s", **options)``, with the options of
+    ``bench.run_trial``. ``want`` has bounds, and the harm that is allowed.
     """
     from bench.gate import Gate
 

@@ -1,8 +1,7 @@
 """A regression gate: what the pytest fixture ``quorumbench`` does. Only :mod:`pytest_quorumbench` imports it.
 
 With ``runtime="ray"``, all tests share one local Ray, or the cluster at ``--quorumbench-address``. Allow a wider margin
-there. Under ``--benchmark-disable`` or xdist, one round runs and nothing is recorded, so ``--benchmark-compare-fail``
-fails the test.
+there. Under ``--benchmark-disable`` or xdist, nothing is recorded, so ``--benchmark-compare-fail`` fails the test.
 """
 
 from __future__ import annotations
@@ -19,6 +18,7 @@ from typing import TYPE_CHECKING, Any
 import msgspec
 import pytest
 
+from .checkers import harm as harms
 from .cli.command import command_of
 from .cli.summary import closing_line, print_summary
 from .cli.violation import print_violation
@@ -26,9 +26,15 @@ from .console import Console
 from .errors import EXIT_VALID, HarnessError, UsageError, unknown_name
 from .plugins import protocol_of
 from .python import Run, run_trial
+from .report.phrases import as_sentence, what_it_did
+from .report.unresolved import open_text
 from .results.store import extra
 from .run import real_system, session_alive
+from .summary import Group, Summary
+from .summary.goals import Goal, column_in_goal, goal_of
+from .summary.judging import Outcome
 from .summary.metrics import short_names, stored_measure
+from .summary.unresolved import remedy_text
 from .trial import Result, Trial
 
 if TYPE_CHECKING:
@@ -102,29 +108,42 @@ class Gate:
     ray: SharedRay
 
     def __call__(
-        self, protocol: str | Path | Family | Trial, *, metric: str = "p99", rounds: int = 5, **options: Any
+        self,
+        protocol: str | Path | Family | Trial,
+        *,
+        metric: str = "p99",
+        rounds: int = 5,
+        want: str = "",
+        **options: Any,
     ) -> list[Run]:
-        """Run the rounds and record their metric. The test fails, and records nothing, unless all are valid.
+        """Run the rounds and record their metric.
+
+        The test fails, and records nothing, unless all rounds are valid, are shown to meet the bounds of ``want``, and
+        do only the harm that it allows.
 
         Args:
             protocol: a protocol, a real system or a trial, as for :func:`bench.run_trial`.
             metric: ``time_per_operation``, or a column of :func:`bench.load` of which less is better.
-            rounds: the number of trials. Their seeds count up from ``seed``. With benchmarks disabled, one runs.
+            rounds: the number of trials. Their seeds count up from ``seed``.
+            want: bounds as for ``--want``, such as ``"outage <= 1s, allow stale_reads"``.
             options: those of :func:`bench.run_trial`, except ``address`` and ``session``.
         """
         __tracebackhide__ = True
         # After a failed round, pytest-benchmark would add this warning. pytest resets the filters after each test.
         warnings.filterwarnings("ignore", "Benchmark fixture was not used")
-        runs, values = [], []
+        runs = []
         try:
-            column = _column(metric)
+            column, goal = _column(metric), _goal(want)
             _check(rounds, options)
-            for index in range(1 if self.benchmark.disabled else rounds):
+            for index in range(rounds):
                 run = self._round(protocol, index, options)
                 if run.result.exit_code() != EXIT_VALID:
                     pytest.fail(_failure(run), pytrace=False)
                 runs.append(run)
-                values.append(_value(run.result, column))
+            outcome, why = judged(goal, [run.result for run in runs])
+            if outcome != Outcome.MET:
+                pytest.fail(why, pytrace=False)
+            values = [_value(run.result, column) for run in runs]
         except (UsageError, HarnessError) as error:
             raise pytest.fail.Exception(str(error), pytrace=False) from None
         self.benchmark.group = self.benchmark.group or column  # a table has one unit, and its title names the metric
@@ -141,6 +160,40 @@ class Gate:
         return run_trial(name, session=session, **{**options, "seed": options.get("seed", 1) + index})
 
 
+def _goal(want: str) -> Goal:
+    if not isinstance(want, str):
+        raise UsageError(f"want {want!r} is invalid: give a text, as in want='no lost writes, outage <= 1s'")
+    goal = goal_of(want)
+    for key in goal.order:
+        raise UsageError(f"want names {key} without a bound, but one setting needs no ranking: use metric={key!r}")
+    return goal
+
+
+def judged(goal: Goal, trials: Sequence[Result]) -> tuple[Outcome, str]:
+    """What the rounds say of a goal, and why if it is not met.
+
+    The fixture never sees the harm of its baseline, so any that the goal does not allow misses it.
+    """
+    cell = Group({}, trials[0].runtime, tuple(trials))
+    summary, findings = Summary((cell,), (), (), goal), goal.findings(cell)
+    said = []
+    if missed := goal.broken_by(cell):
+        said.append(f"The goal is not met: it {what_it_did(cell, missed, summary)}.")
+    harmed = [name for name in harms.done(harms.total(each.harm for each in trials)) if not goal.allows(name)]
+    for name in harmed:
+        first = next(each for each in trials if name in harms.done(each.harm))
+        said.append(
+            f"seed {first.seed}: {harms.lines({name: first.harm[name]})[0]}\n"
+            f"To accept that, give want='allow {name}', or a bound such as want='{name} <= 1%'.\n"
+            f"run again with: {command_of(first.spec)}"
+        )
+    if doubts := {text: each.doubt for text, each in findings.items() if each.doubt}:
+        said += [open_text(text, [(cell.name, each)]) for text, each in doubts.items()]
+        said.append(as_sentence(remedy_text(each.remedy for each in doubts.values())))
+    outcome = Outcome.MISSED if harmed else Outcome.of_all(each.outcome for each in findings.values())
+    return outcome, "\n".join(said)
+
+
 def _check(rounds: int, options: dict[str, Any]) -> None:
     if not isinstance(rounds, int) or rounds < 1:
         raise UsageError(f"rounds {rounds!r} is out of range: a whole number, at least 1")
@@ -155,7 +208,7 @@ def _column(metric: str) -> str:
     names = {**short_names(), TIME_PER_OPERATION.removesuffix("_s"): TIME_PER_OPERATION}
     if not isinstance(metric, str) or not (metric in names or metric in names.values() or "." in metric):
         raise unknown_name("metric", str(metric), names)
-    column = names.get(metric, metric)
+    column = column_in_goal(metric, [TIME_PER_OPERATION])
     if stored_measure(column).maximise:
         raise UsageError(
             f"metric {metric!r} is better when higher, but pytest-benchmark takes a rise for a regression: "

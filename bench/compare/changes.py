@@ -17,7 +17,7 @@ from ..stats.effects import cliffs_delta, ratio
 from ..stats.intervals import quantile
 from ..stats.significance import FEWEST, exceeds, p_value, trials_needed
 from ..summary import Estimate, Measure
-from ..summary.metrics import LONGEST_OUTAGE, OUTAGE, counts, overloaded, stored_measure
+from ..summary.metrics import LONGEST_OUTAGE, OUTAGE, counts, overloaded, script_measure
 from ..trial import Result
 from ..trial.capacity import CAPACITY
 from .sides import Side
@@ -49,11 +49,9 @@ class Change(msgspec.Struct, frozen=True, kw_only=True):
         less_than: (before, after): where a median is 0 because the outage was too short to detect, its upper bound.
         understated: (before, after): the latency omits a closed loop's outage, or was measured under overload.
         needed: about how many trials per side it takes, if there were too few.
-        undecided: it is untestable and cannot pass: its median is much worse, or its tolerance cannot be checked.
+        undecided: it is untestable and cannot pass: its median is beyond its tolerance, or much worse if it has none.
         own: the metric is a script's own.
         at_least: (before, after): the capacity is only a lower bound, because the search did not reach the limit.
-        correction: one of quorumbench that came after the baseline and can explain the difference, which is then
-            ``untestable``.
         overlapping: the estimates got clearly worse, but their ranges overlap, so it is ``undecided``.
     """
 
@@ -76,7 +74,6 @@ class Change(msgspec.Struct, frozen=True, kw_only=True):
     undecided: bool = False
     own: bool = False
     at_least: tuple[bool, bool] = (False, False)
-    correction: str = ""
     overlapping: bool = False
 
 
@@ -102,7 +99,7 @@ class Pair:
     @classmethod
     def of(cls, before: Side, after: Side, cell: str, column: str) -> Pair:
         """The pair of a cell that both sides have."""
-        metric = stored_measure(column, (*before.cells[cell], *after.cells[cell]))
+        metric = script_measure(column, (*before.cells[cell], *after.cells[cell]))
         ranked = (each.maximise for each in (*after.ranking, *before.ranking) if each.name == column)
         if metric.built_in not in METRICS:  # only --want can give it a direction
             metric = replace(metric, maximise=next(ranked, metric.maximise))
@@ -141,11 +138,16 @@ class Pair:
 
     @property
     def worse_by(self) -> float:
-        """The share by which the median got worse. From nothing, or to what was not observed, it is infinite."""
+        """The share by which the median got worse; 0 if the ranges overlap."""
+        return self._estimate_worse_by if self._lost or (all(self.trials) and self.apart) else 0.0
+
+    @property
+    def _estimate_worse_by(self) -> float:
+        """From nothing, or to what was not observed, it is infinite."""
         before, after = _median(self.before), _median(self.after)
         if self._lost:
             return math.inf
-        if not all(self.trials) or not self.apart:
+        if not all(self.trials) or before == after:
             return 0.0
         rise = after / before - 1 if before else math.inf
         return -rise if self.metric.maximise else rise
@@ -159,15 +161,17 @@ class Pair:
         """The change, given its corrected p-value, the number of all tests, and its tolerance if it has one."""
         word, needed = self._difference(holm <= alpha, tolerated), None
         unreliable = not all(self.trials) or math.isinf(self.after.worst) or self._open_ended
-        overlapping = word == "none" and holm <= alpha and self._worse_within_ranges(tolerated)
+        overlapping = word == "none" and holm <= alpha and tolerated is None and self._worse_within_ranges
+        exceeded = tolerated is not None and self._estimate_worse_by > tolerated
+        overlapping |= word == "none" and exceeded and all(self.trials) and not self.apart
         if word == "none" and not unreliable and not overlapping:
-            needed = self._needed(alpha / max(1, tests))
-        if word == "none" and (unreliable or needed or overlapping):
+            needed = self._needed(alpha / max(1, tests), exceeded)
+        if word == "none" and (unreliable or needed or overlapping or exceeded):
             word = "untestable"
         beyond = self.worse_by > (tolerated or 0.0)
         few = min(self.trials) < FEWEST
         regression = beyond and (word == "worse" or (few and tolerated is not None))
-        doubtful = (unreliable and tolerated is not None) or (beyond and self._suspicious and not few)
+        doubtful = exceeded or (unreliable and tolerated is not None) or (beyond and self._suspicious and not few)
         if self._needs_the_test and tolerated is None:
             doubtful = (doubtful and self._separated) or (self.trials[0] >= FEWEST and not self.trials[1])
         before, after = _median(self.before), _median(self.after)
@@ -207,12 +211,12 @@ class Pair:
             return "worse"
         return "none" if math.isinf(self.after.worst) else "better"
 
-    def _worse_within_ranges(self, tolerated: float | None) -> bool:
+    @property
+    def _worse_within_ranges(self) -> bool:
         """Whether only the overlap of the ranges keeps a longer outage or recovery from being a regression."""
         if self.metric.maximise or self.before.at_most or self.apart:
             return False
-        before, after = _median(self.before), _median(self.after)
-        return exceeds(after, before) if tolerated is None else after > before * (1 + tolerated)
+        return exceeds(_median(self.after), _median(self.before))
 
     @property
     def apart(self) -> bool:
@@ -250,19 +254,23 @@ class Pair:
             return self.worse_by > 0
         return self.worse_by >= (1 - 1 / SUSPICIOUS if self.metric.maximise else SUSPICIOUS - 1)
 
-    def _needed(self, alpha: float) -> int | None:
-        """The trials per side that could show a large change; None if there are as many, or both sides are the same."""
+    def _needed(self, alpha: float, exceeded: bool) -> int | None:
+        """The trials per side that could show a large change; None if there are as many, or both sides are the same.
+
+        If the medians ``exceeded`` their tolerance, the change that has to be shown is theirs.
+        """
         if self.delta is None or sorted(self.before.readings) == sorted(self.after.readings):
             return None
-        if self.metric.built_in == CAPACITY and self._suspicious:
-            seen = self.before.value / self.after.value
-            return max(min(self.trials) + 1, trials_needed(_values(self.before), _values(self.after), seen, alpha))
+        low, high = sorted((self.before.value, self.after.value))
+        if (exceeded or (self.metric.built_in == CAPACITY and self._suspicious)) and 0 < low < high < math.inf:
+            needed = trials_needed(_values(self.before), _values(self.after), high / low, alpha)
+            return max(min(self.trials) + 1, needed)
         factor = SUSPICIOUS if self._suspicious else DOUBLED
         needed = trials_needed(_values(self.before), _values(self.after), factor, alpha)
         return needed if needed > min(self.trials) else None
 
 
-def longest_wait_s(trial: Result) -> float:
+def _longest_wait_s(trial: Result) -> float:
     """The longest that any request or client waited, served or not. Every version recorded that."""
     clients = (each.length_s for each in (trial.write_outage, trial.read_outage, trial.key_outage) if each)
     requests = (each.latency_s or 0.0 for each in trial.slowest)
@@ -271,7 +279,7 @@ def longest_wait_s(trial: Result) -> float:
 
 def _waited_alike(before: Sequence[Result], after: Sequence[Result]) -> bool:
     """Whether each side has a trial that waited about as long as the median trial of the other."""
-    old, new = ([longest_wait_s(each) for each in side if counts(each)] for side in (before, after))
+    old, new = ([_longest_wait_s(each) for each in side if counts(each)] for side in (before, after))
     return all(
         any(one) and any(other) and median(one) <= SUSPICIOUS * max(other) for one, other in ((old, new), (new, old))
     )

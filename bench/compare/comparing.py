@@ -1,8 +1,8 @@
 """The comparison of two runs: the verdicts of each cell, and each of its metrics (see :mod:`.changes`).
 
 Holm's method corrects all tests together, so that equal runs raise a false alarm in at most a share ``alpha`` of the
-comparisons, however many cells and metrics they have. What only one side has at all, such as a violation, a failed
-trial or overload, is reported without a test.
+comparisons, however many cells and metrics they have. What only one side has at all, such as a violation, a harm,
+a failed trial or overload, is reported without a test.
 """
 
 from __future__ import annotations
@@ -16,21 +16,19 @@ import numpy as np
 from .. import display
 from ..checkers import harm as harms
 from ..errors import EXIT_THRESHOLD, EXIT_UNKNOWN, EXIT_VIOLATION, UsageError, worst_exit
-from ..metrics.terms import versions_differ
+from ..metrics.terms import metrics_versions
 from ..results.harmed import Harmed
 from ..stats.significance import FEWEST
-from ..summary.metrics import overloaded
+from ..summary.metrics import LONGEST_OUTAGE, OUTAGE, overloaded
 from ..summary.outcomes import OVERLOAD, outcomes_of
 from ..trial import promises
 from ..units import plural
-from . import corrections
 from .changes import Change, Pair
 from .differences import Difference, differences
 from .held_up import HeldUp, held_up
 from .selection import METRICS as METRICS
 from .selection import column_named, left_out, pairs_of
 from .sides import Side
-from .upgrade import Upgrade
 
 ALPHA = 0.01
 """One false alarm in a hundred comparisons of equal runs: a guard that cries wolf is switched off."""
@@ -41,12 +39,12 @@ class Verdicts(msgspec.Struct, frozen=True, kw_only=True):
 
     Attributes:
         before, after: counts; ``liveness``: those of the violated that violated liveness alone.
-        word: ``worse`` if there are violations, failures or overload of the median trial where there were none, or
-            more trials void or overloaded than luck explains (Fisher's exact test, within the same correction);
+        word: ``worse`` if there are violations, failures, a harm or overload of the median trial where there were none,
+            or more trials void or overloaded than luck explains (Fisher's exact test, within the same correction);
             ``better`` for the reverse; else ``none``.
-        harm: (before, after), summed over the trials. It does not enter ``word``; ``harmful`` and ``unchecked`` among
-            the counts are the trials that did harm, and those that are valid without a check of safety.
-        correction: as of a :class:`Change`, for more overloaded trials. ``word`` is then ``none``.
+        harm: (before, after), summed over the trials. ``harmful`` and ``unchecked`` among the counts are the trials
+            that did harm, and those that are valid without a check of safety.
+        new_harm: the harms that only the later side did, unless its goal allows them.
     """
 
     cell: str
@@ -54,7 +52,7 @@ class Verdicts(msgspec.Struct, frozen=True, kw_only=True):
     after: dict[str, int]
     word: Literal["worse", "better", "none"]
     harm: tuple[harms.Harms, harms.Harms] = msgspec.field(default_factory=lambda: ({}, {}))
-    correction: str = ""
+    new_harm: tuple[str, ...] = ()
 
 
 class Comparison(msgspec.Struct, frozen=True, kw_only=True):
@@ -69,6 +67,7 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True):
         notes: what a reader should know.
         differences: every way in which the trials of the two sides differ, other than their code and seeds.
         held_up: the trials that their machine held up long enough to change a compared metric.
+        other_rules: the sides have different values of ``metrics_version``, so only their violations are compared.
     """
 
     before: str
@@ -82,6 +81,7 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True):
     notes: tuple[str, ...] = ()
     differences: tuple[Difference, ...] = ()
     held_up: tuple[HeldUp, ...] = ()
+    other_rules: bool = False
 
     @property
     def same_conditions(self) -> bool:
@@ -100,16 +100,10 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True):
         return any(word in ("better", "worse") for word in words)
 
     @property
-    def corrections(self) -> tuple[str, ...]:
-        """Those of quorumbench since the baseline because of which a difference was not judged."""
-        names = [each.correction for each in self.changes] + [each.correction for each in self.verdicts]
-        return tuple(dict.fromkeys(filter(None, names)))
-
-    @property
     def undecided(self) -> tuple[Change, ...]:
         """The changes that keep it from passing although they are no regression; all, if none could be judged."""
         untested = (each.word == "untestable" and each.metric not in self.tolerated for each in self._varying)
-        if all(untested) and not self.corrections:
+        if all(untested):
             return self._varying
         return tuple(each for each in self.changes if each.undecided)
 
@@ -128,12 +122,13 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True):
         return not self.changes or not self.tolerated.keys() <= {each.metric for each in self.changes}
 
     def exit_code(self) -> int:
-        """1: new violations. 4: a regression, overload or more void trials. 3: undecided, or a cell is missing."""
+        """1: new violations. 4: a regression, new harm, overload or more void trials. 3: the sides cannot tell."""
         worse = [each for each in self.verdicts if each.word == "worse"]
         new = [each.after["violated"] > 0 and each.before["violated"] == 0 for each in worse]
         codes = [EXIT_VIOLATION if violated else EXIT_THRESHOLD for violated in new]
         codes += [EXIT_THRESHOLD] * bool(self.regressions)
-        codes += [EXIT_UNKNOWN] * bool(self.missing or (not codes and (self.unmeasured or self.undecided)))
+        left_open = not codes and (self.unmeasured or self.undecided)
+        codes += [EXIT_UNKNOWN] * bool(self.missing or self.other_rules or left_open)
         return worst_exit(codes)
 
     def __repr__(self) -> str:
@@ -184,31 +179,34 @@ def compare(
         raise UsageError(f"alpha {alpha:g} is out of range: a share in (0, 1)")
     notes = check_machines(before, after, force)
     common = [cell for cell in before.cells if cell in after.cells]
-    if not common:
+    other_rules = _other_rules(before, after)
+    if not common and not other_rules:
         raise UsageError(
             f"{before.name} and {after.name} have no cell in common: {_some(before.cells)} against "
             f"{_some(after.cells)}; both have to be of the same trial (two settings are compared by a sweep over them)"
             f"{_unmatched(before, after)}"
         )
+    if other_rules:
+        return _only_violations(before, after, common, alpha, notes)
     if before.code == after.code:
         notes.append(f"Both sides ran the same code of quorumbench ({before.code}).")
     notes += _identical(before, after, common)
-    notes += versions_differ(each for side in (before, after) for cell in common for each in side.cells[cell])
     notes += left_out(before, after, metrics, list(tolerated))
     differing = differences(before, after, {cell: cell for cell in common})
-    upgrades = {cell: Upgrade.of(before, after, cell, differing) for cell in common}
     pairs = [pair for cell in common for pair in pairs_of(before, after, cell, metrics, list(tolerated))]
     ps = {(each.cell, each.metric.name): each.p for each in pairs if each.testable}
     ps |= {(cell, ""): p for cell in common if (p := _void_p(before, after, cell)) is not None}
     corrected = dict(zip(ps, holm(list(ps.values())), strict=True))
 
+    # The outage of all requests is a part of the longest one, so a tolerance of ``outage`` covers both.
+    shares = {OUTAGE: tolerated.get(LONGEST_OUTAGE)} | tolerated
+
     def judge(pair: Pair) -> Change:
         name = pair.metric.name
-        return pair.judged(corrected.get((pair.cell, name), 1.0), alpha, len(ps), tolerated.get(name))
+        return pair.judged(corrected.get((pair.cell, name), 1.0), alpha, len(ps), shares.get(name))
 
-    changes = [corrections.judged(each, judge, upgrades[each.cell]) for each in pairs]
+    changes = [*map(judge, pairs)]
     verdicts = [_verdicts(before, after, cell, corrected.get((cell, ""), 1.0) <= alpha) for cell in common]
-    verdicts = [_unless_corrected(each, upgrades[each.cell]) for each in verdicts]
     missing = [f"{cell}: only in {before.name}" for cell in before.cells if cell not in after.cells]
     missing += [f"{cell}: only in {after.name}" for cell in after.cells if cell not in before.cells]
     return Comparison(
@@ -223,6 +221,27 @@ def compare(
         notes=tuple(notes),
         differences=tuple(differing),
         held_up=held_up(before, after, pairs),
+    )
+
+
+def _other_rules(before: Side, after: Side) -> bool:
+    old, new = (metrics_versions(each for cell in side.cells.values() for each in cell) for side in (before, after))
+    return bool(old and new) and old != new
+
+
+def _only_violations(before: Side, after: Side, cells: Sequence[str], alpha: float, notes: list[str]) -> Comparison:
+    """The comparison of sides that were measured by different rules. A new violation counts under any of them."""
+    verdicts = (_verdicts(before, after, cell, more_void=False) for cell in cells)
+    return Comparison(
+        before=before.name,
+        after=after.name,
+        codes=(before.code, after.code),
+        alpha=alpha,
+        tolerated={},
+        verdicts=tuple(each for each in verdicts if each.after["violated"] and not each.before["violated"]),
+        changes=(),
+        notes=tuple(notes),
+        other_rules=True,
     )
 
 
@@ -319,12 +338,9 @@ def _void_p(before: Side, after: Side, cell: str) -> float | None:
     return float(stats.fisher_exact(table).pvalue)
 
 
-def _unless_corrected(found: Verdicts, cell: Upgrade | None) -> Verdicts:
-    """The verdicts, unjudged if only overload got worse and a correction can explain that."""
-    others = any(found.after[name] > found.before[name] for name in ("violated", "failed", "void"))
-    if found.word != "worse" or others or not (correction := corrections.of_overload(cell)):
-        return found
-    return msgspec.structs.replace(found, word="none", correction=correction)
+def _new_harm(before: Side, after: Side, cell: str) -> tuple[str, ...]:
+    old, new = (harms.done(Harmed.of(side.cells[cell]).total) for side in (before, after))
+    return tuple(name for name in new if name not in old and name not in after.allowed)
 
 
 def _verdicts(before: Side, after: Side, cell: str, more_void: bool) -> Verdicts:
@@ -333,9 +349,10 @@ def _verdicts(before: Side, after: Side, cell: str, more_void: bool) -> Verdicts
         appeared = any(y[name] and not x[name] for name in ("violated", "failed"))
         collapsed = not x["overloaded"] and outcomes_of(second.cells[cell])[OVERLOAD]
         bad = [_unusable(side, cell)[0] / max(1, len(side.cells[cell])) for side in (first, second)]
-        return appeared or collapsed or (more_void and bad[1] > bad[0])
+        return appeared or collapsed or bool(_new_harm(first, second, cell)) or (more_void and bad[1] > bad[0])
 
     word: Literal["worse", "better", "none"]
     word = "worse" if worse(before, after) else "better" if worse(after, before) else "none"
     harm = Harmed.of(before.cells[cell]).total, Harmed.of(after.cells[cell]).total
-    return Verdicts(cell=cell, before=_counts(before, cell), after=_counts(after, cell), word=word, harm=harm)
+    old, new = _counts(before, cell), _counts(after, cell)
+    return Verdicts(cell=cell, before=old, after=new, word=word, harm=harm, new_harm=_new_harm(before, after, cell))

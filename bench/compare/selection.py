@@ -5,10 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
+from ..checkers.harm import WORDS as HARMS
 from ..errors import unknown_name
 from ..metrics import catalog
 from ..metrics.declaration import RATE, SECONDS
-from ..summary.metrics import LONGEST_OUTAGE, OUTAGE, Measure, column_of, measure, short_names
+from ..summary.goals import column_in_goal
+from ..summary.metrics import LONGEST_OUTAGE, OUTAGE, Measure, measure, short_names
 from ..trial.capacity import CAPACITY
 from ..units import listed
 from .changes import Pair
@@ -20,18 +22,17 @@ OF_THE_HARNESS = ("took_s", "held_up_s", "held_up_p50_s", "held_up_p99_s", "obse
 
 
 def column_named(name: str, before: Side, after: Side) -> str:
-    """The column for a name that ``--show`` takes. A script's own metric comes before a short name.
+    """The column for a name that ``--want`` takes. A script's own metric comes before a short name.
 
     Raises:
         UsageError: there is none; the nearest is named.
     """
     trials = [each for side in (before, after) for cell in side.cells.values() for each in cell]
     measured = dict.fromkeys(key for each in trials for key in (*each.figures, *each.unmeasured, *each.metrics))
-    if name in measured or name in catalog.METRICS:
-        return name
-    short = short_names()
-    if name in short or f"{name}s" in short or name in short.values():
-        return column_of(name)
+    own = {key for each in trials for key in (*each.figures, *each.unmeasured)}
+    column, short = column_in_goal(name, own), short_names()
+    if column in measured or column in catalog.METRICS or column in short.values():
+        return column
     raise unknown_name("metric", name, [*dict.fromkeys([*short.values(), *measured])])
 
 
@@ -45,7 +46,8 @@ def pairs_of(before: Side, after: Side, cell: str, asked: Sequence[str], tolerat
     ranked = _ranked(before, after)
     shown = dict.fromkeys(each.name for each in _shown(before, after) if _has_direction(each, ranked))
     if cell in before.probes and cell in after.probes:
-        shown = dict.fromkeys(name for name in ranked if name in (OUTAGE, LONGEST_OUTAGE))
+        harms = [name for name in shown if name in HARMS]
+        shown = dict.fromkeys([*(name for name in ranked if name in (OUTAGE, LONGEST_OUTAGE)), *harms])
     for pair in (Pair.of(before, after, cell, name) for name in shown if name not in named):
         # A detector that no longer detects has no time to detect, and must not pass for that.
         vanished = pair.metric.name in ranked and pair.trials[0] == len(before.cells[cell])

@@ -13,7 +13,6 @@ from protocols.parameters import PER_TRIAL
 
 from ..errors import UsageError
 from ..history.readers.text import json_text
-from ..metrics.catalog import STALENESS
 from ..results.grid import describe
 from ..results.mirror import fetched
 from ..results.result import SweepResult
@@ -42,7 +41,8 @@ class Side:
         probes: of a sweep with ``rate=max``, the open-loop probes of each cell. Its trials are then the last probe of
             each search, which carries the capacity.
         bounds: those of ``--want``, within which such a sweep searched.
-        ranking, shown: the metrics by which it is ranked, and those of its table. They have harm only on request.
+        ranking, shown: the metrics by which it is ranked, and those of its table.
+        allowed: the harms that its goal allows.
     """
 
     name: str
@@ -53,6 +53,7 @@ class Side:
     bounds: str = ""
     ranking: tuple[Measure, ...] = ()
     shown: tuple[Measure, ...] = ()
+    allowed: tuple[str, ...] = ()
 
     @property
     def code(self) -> str:
@@ -113,10 +114,6 @@ def machines_of(provenances: Iterable[Mapping[str, Any]]) -> dict[str, str]:
     return found
 
 
-def _is_harm(metric: Measure) -> bool:
-    return metric.harm or metric.built_in == STALENESS
-
-
 def of_sweep(sweep: SweepResult) -> Side:
     """The trials of a sweep; those of other code or of cells no longer in its grid are left out."""
     judged, sittings = sweep.judged, sweep.description.sittings
@@ -128,7 +125,8 @@ def of_sweep(sweep: SweepResult) -> Side:
         provenance=sittings[-1] if sittings else {},
         machines=machines_of(sittings),
         ranking=summary.ranking,
-        shown=tuple(each for each in summary.columns if each in summary.asked or not _is_harm(each)),
+        shown=tuple(each for each in summary.columns if each.built_in not in summary.goal.allowed),
+        allowed=summary.goal.allowed,
     )
     if sweep.description.searches is None:
         return side
@@ -157,7 +155,7 @@ def of_results(name: str, results: Iterable[Result]) -> Side:
         cells={cell: tuple(found) for cell, found in cells.items()},
         provenance=provenances[-1] if provenances else {},
         machines=machines_of(provenances),
-        shown=tuple(each for each in measures_of(groups) if not each.harm),
+        shown=measures_of(groups),
     )
 
 

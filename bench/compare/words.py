@@ -5,14 +5,15 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable, Iterator
 
+from ..checkers import harm as harms
 from ..report.model import seconds_text
 from ..report.numbers import value_text
 from ..results import answer
-from ..results.grid import listed
+from ..results.grid import axis_title, listed
 from ..results.harmed import UNCHECKED, harm_in
 from ..stats.effects import size_of
 from ..stats.significance import FEWEST, MOST
-from ..summary.metrics import LONGEST_OUTAGE, OUTAGE, Measure, own_measure, stored_measure
+from ..summary.metrics import LONGEST_OUTAGE, OUTAGE, Measure, measure, own_measure
 from ..trial.capacity import CAPACITY
 from ..units import plural
 from .changes import Change
@@ -24,13 +25,17 @@ UNDERSTATED = (
     "A latency with * was measured under overload, or omits an outage during which a closed loop sent nothing."
 )
 OVERLAPPING = (
-    "An estimate got clearly worse, but the ranges of the two sides overlap. With a higher --rate on both sides, the "
+    "An estimate got worse, but the ranges of the two sides overlap. With a higher --rate on both sides, the "
     "trials could tell."
+)
+OTHER_RULES = (
+    "UNKNOWN: the two sides were measured by different rules (metrics_version), so record the baseline again with this "
+    "release"
 )
 
 
 def _measure(each: Change) -> Measure:
-    return own_measure(each.metric) if each.own else stored_measure(each.metric)
+    return own_measure(each.metric) if each.own else measure(each.metric)
 
 
 def _medians(each: Change) -> Iterator[str]:
@@ -76,7 +81,6 @@ def change_table(found: Comparison) -> answer.Comparison:
     for each in sorted(found.changes, key=lambda each: (not each.regression, each.word in said)):
         change = "-" if each.change is None else _share(each.change)
         finding = "regression" if each.regression else (said | better).get(each.word, each.word)
-        finding = f"not judged: {each.correction}" if each.correction else finding
         texts = (_measure(each).title, *_medians(each), change, finding)
         rows.append(answer.Choice(each.cell, tuple(map(answer.words, texts))))
     return answer.Comparison(("metric", "before", "after", "change", "finding"), tuple(rows), "cell")
@@ -90,6 +94,10 @@ def verdict_text(each: Verdicts) -> str:
         for name in ("violated", "failed", "void", "overloaded", "unknown")
         if each.before.get(name) or each.after.get(name)
     ]
+    old, new = (harms.done(total) for total in each.harm)
+    gone = [name for name in old if name not in new and each.word == "better"]
+    parts += [f"{axis_title(name)} none -> {new[name].amount} of {new[name].of:,}" for name in each.new_harm]
+    parts += [f"{axis_title(name)} {old[name].amount} of {old[name].of:,} -> none" for name in gone]
     return f"{each.cell}: {', '.join(parts)}"
 
 
@@ -117,7 +125,7 @@ def lines(found: Comparison) -> Iterator[tuple[str, str]]:
             yield "bad", f"verdict worse: {verdict_text(each)}"
         else:
             yield gain, f"verdict {'changed' if conditions else 'better'}: {verdict_text(each)}"
-    if not changed and not any(each.correction for each in found.verdicts):
+    if not changed and not found.other_rules:
         yield "plain", f"verdicts: no change in {plural(len(found.verdicts), 'cell')}"
     for each in found.verdicts:
         yield from (("note", text) for text in _harm(each))
@@ -130,16 +138,8 @@ def lines(found: Comparison) -> Iterator[tuple[str, str]]:
     for change in found.changes:
         if change.word == "better":
             yield gain, f"{'changed' if conditions else 'improvement'}: {change_text(change)}"
-    yield from (("note", text) for text in _not_judged(found))
     yield from _unseen(found)
     yield from (("note", text) for text in _held_up(found))
-
-
-def _not_judged(found: Comparison) -> Iterator[str]:
-    for name in found.corrections:
-        yield f"not judged, because a correction of quorumbench since the baseline can explain it ({name}):"
-        yield from (f"  {verdict_text(each)}" for each in found.verdicts if each.correction == name)
-        yield from (f"  {_values_text(each)}" for each in found.changes if each.correction == name)
 
 
 def _held_up(found: Comparison) -> Iterator[str]:
@@ -147,7 +147,7 @@ def _held_up(found: Comparison) -> Iterator[str]:
         return
     yield f"The machine held up {plural(len(found.held_up), 'trial')} long enough to change a compared metric:"
     for each in found.held_up[:MOST_HELD_UP]:
-        names = listed([stored_measure(name).title for name in each.metrics])
+        names = listed([measure(name).title for name in each.metrics])
         delay = f"{each.cause}, by {seconds_text(each.delay_s)}"
         yield f"  {each.side}, {each.cell}, seed {each.seed}: {delay}; this may have changed its {names}"
     if len(found.held_up) > MOST_HELD_UP:
@@ -175,7 +175,7 @@ def caveat(found: Comparison) -> str:
 def _unseen(found: Comparison) -> Iterator[tuple[str, str]]:
     """What was compared without a difference, and what would have been missed."""
     same = [each for each in found.changes if each.word == "none"]
-    few = [each for each in found.changes if each.word == "untestable" and not each.correction]
+    few = [each for each in found.changes if each.word == "untestable"]
     if same:
         yield "plain", f"no difference: {len(same)} of {plural(len(found.changes), 'comparison')} (cell and metric)"
         widths: dict[str, list[float]] = {}
@@ -223,8 +223,6 @@ def conclusion(found: Comparison) -> tuple[str, str]:
     }
     if late := sum(any((each.cell, name) in changed for name in each.metrics) for each in found.held_up):
         doubts.append(f"the machine held up {plural(late, 'trial')}, which may explain the change")
-    if found.corrections:
-        doubts.append(f"record a new baseline, because this one predates {listed(found.corrections)}")
     return "note" if doubts and kind == "good" else kind, "; ".join([text, *doubts])
 
 
@@ -233,6 +231,8 @@ def _finding(found: Comparison) -> tuple[str, str]:
     if code == 1:
         return "bad", "VIOLATION: a property that held before was violated"
     if code == 3:
+        if found.other_rules:
+            return "bad", OTHER_RULES
         if found.missing:
             return "bad", "UNKNOWN: not every cell is on both sides"
         if found.unmeasured:
@@ -243,7 +243,5 @@ def _finding(found: Comparison) -> tuple[str, str]:
         return "bad", f"UNKNOWN: these trials give no reliable {' or '.join(names)}"
     if code == 4:
         return "bad", "REGRESSION"
-    if found.corrections:
-        return "note", "NO REGRESSION in what could be judged"
     kind = "note" if caveat(found) else "good"
     return kind, "NO REGRESSION, but a difference" if found.different else "NO DIFFERENCE"

@@ -188,8 +188,9 @@ _DETECTION = (
     Metric("accuracy", "accuracy", NUMBER, "The share of `observed_s` without a false suspicion.", more_is_better=True),
 )  # fmt: skip
 
+ANY_HARM = "harmful"
 _HARM = (
-    Metric("harmful", "any harm", NUMBER, "1 if any harm happened, else 0.", aliases=("harm", "harms"), event=True),
+    Metric(ANY_HARM, "any harm", NUMBER, "1 if any harm happened, else 0.", aliases=("harm", "harms"), event=True),
     *(
         Metric(
             name, title_of(name), SHARE,

@@ -39,7 +39,9 @@ def _of_outage(result: Result, column: str, least: float, most: float) -> tuple[
         return least, most
     if (part := longest_part(result)) is not None:
         return part.least_s or part.length_s, part.length_s
-    # A client's wait that is ordinary only because the system is always slow must not make it look better.
+    if result.metrics_version >= 5:
+        return least, most
+    # Up to release 0.6.0, the ordinary wait of a client of a slow system was the upper end.
     wait_s = max((each.length_s for each in (result.write_outage, result.read_outage) if each), default=0.0)
     return least, max(most, wait_s if seconds(BRIEF) < wait_s <= (TAIL + 1) * (result.served_s.p90 or 0.0) else 0.0)
 

@@ -39,22 +39,17 @@ OTHER_COLUMNS = {
     "out with a warning.",
 }
 KEPT_CONNECTING = "the latencies include connecting, because too few requests came after it; use a longer --duration"
-OTHER_OVERLOAD = (
-    "Some of these trials were measured by release {}, which judged overload, capacity and outages by other rules. "
-    "Record them again if those metrics matter."
+OTHER_RULES = (
+    "Some of these trials were measured by an earlier release, whose metrics had other rules. Their numbers may not be "
+    "comparable with the others, so record them again."
 )
+
+
+def metrics_versions(results: Iterable[Result]) -> set[int]:
+    """The versions of the rules by which these trials were measured. A computed cell and a failed trial have none."""
+    return {each.metrics_version for each in results if each.protocol and each.error is None}
 
 
 def versions_differ(results: Iterable[Result]) -> list[str]:
     """A warning if some of these trials were measured by older rules than others; else nothing."""
-    trials = [each for each in results if each.protocol and each.error is None]
-    versions = {each.metrics_version for each in trials}
-    if len(versions) < 2:
-        return []
-    if 1 not in versions:
-        concerned = any(each.faults or each.overloaded or each.capacity for each in trials)
-        return [OTHER_OVERLOAD.format("0.4.0" if 2 in versions else "0.5.0")] * concerned
-    return [
-        "Some of these trials were measured by release 0.3.0 or earlier, which counted connecting as latency and open "
-        "requests as lost. Their numbers are not comparable with the others, so record them again."
-    ]
+    return [OTHER_RULES] * (len(metrics_versions(results)) > 1)

@@ -17,6 +17,7 @@ from ..stats.significance import FEWEST
 from ..summary import Decision, Group, Measure, Summary
 from ..summary.cells import split_by
 from ..summary.choice import Cause, sample_of
+from ..summary.judging import Outcome
 from ..summary.metrics import THROUGHPUT, UNSERVED, measure
 from ..summary.promises import differing_promises
 from ..summary.trends import in_order
@@ -226,7 +227,7 @@ def _reason(decision: Decision, winner: Group, summary: Summary, stated: Stated)
     avoided = [cause for cause in decision.ruled_out.values() if isinstance(cause, str)]
     not_avoided = {*decision.unmeasured, *(each.text for each in summary.goal.bounds)}
     nouns = sorted({outcome_noun(name) for name in avoided if name not in not_avoided})
-    meets = "may meet" if winner in decision.unresolved or summary.goal.too_few_in(winner) else "meets"
+    meets = "may meet" if decision.outcome == Outcome.OPEN else "meets"
     limits = [f"that {meets} {listed([each.text for each in summary.goal.bounds])}"] * bool(summary.goal.bounds)
     limits += [f"without {' or '.join(nouns)}"] * bool(nouns)
     if not decision.merits:
@@ -302,7 +303,8 @@ def _doubt(decision: Decision, winner: Group, summary: Summary, stated: Stated) 
         had = max((rival, winner), key=lambda group: cause in decision.aside.get(group, ()))
         if cause in decision.aside.get(had, ()):
             return f"{setting_of(had, decision)} {what_it_did(had, [cause], summary)}, but that may be chance"
-        if needed := (summary.goal.too_few_in(winner) | summary.goal.too_few_in(rival)).get(cause):
+        found = (decision.findings[group].get(cause) for group in (winner, rival))
+        if needed := max((each.needed for each in found if each), default=0):
             return f"it takes at least {needed} trials per cell to show {cause}"
         bounds = [each.text for each in summary.goal.bounds]
         return f"only some of their trials {f'missed {cause}' if cause in bounds else f'had {outcome_noun(cause)}'}"

@@ -15,7 +15,7 @@ from ..results.store import CENSORED
 from ..summary import Decision, Group, Measure, Summary, measure
 from ..summary.cells import point_text
 from ..summary.metrics import UNSERVED, overloaded
-from ..summary.outcomes import OVERLOAD, UNPROVEN, UNRECOVERED, VIOLATION, VOID
+from ..summary.outcomes import OVERLOAD, RISKS, UNPROVEN, UNRECOVERED, VIOLATION, VOID
 from . import wording
 from .numbers import estimate_text
 from .setup import faults_text
@@ -31,6 +31,7 @@ OUTCOMES = {
     UNSERVED: ("unserved requests", "left {} of the requests unserved"),
     "needless_elections": ("a needless election", "deposed a leader that was still alive"),
     "falsely_refused": ("a false refusal", "refused requests after a false suspicion"),
+    **{risk: (f"a risk of {axis_title(harm)}", f"allows {axis_title(harm)}") for harm, risk in RISKS.items()},
 }
 """Each bad outcome as a noun, and as what a cell did. Those of a harm follow from its name."""
 NOUNS = {
@@ -199,12 +200,18 @@ def what_it_did(group: Group, names: Sequence[str], summary: Summary) -> str:
     goal = summary.goal
     bounds = {each.text: goal.measure(goal.columns[each.key], group.trials) for each in goal.bounds}
 
+    decisions = (*summary.decisions, *summary.simulated)
+    decided = (each.findings[group] for each in decisions if group in each.findings)
+    findings = next(decided, None) or goal.findings(group)
+
     def told(name: str) -> str:
+        if name in bounds and findings[name].allowed:
+            return listed([outcome_text(RISKS[each], group) for each in findings[name].allowed])
         if name in bounds and bounds[name].name == "harmful":
             had = [each for each in harms.WORDS if any(each in harms.done(trial.harm) for trial in group.trials)]
             shares = [f"{axis_title(each)} ({value_of(group, measure(each))})" for each in had]
             return f"missed {name}" + f" with {listed(shares)}" * bool(shares)
-        if name in goal.open_in(group):
+        if name in bounds and findings[name].doubt:
             return f"may miss {name} ({value_of(group, bounds[name])})"
         if name in bounds:
             found = group.estimate(bounds[name])

@@ -84,6 +84,6 @@ def _alone(group: Group, summary: Summary) -> str:
     said += why_unserved(group) if outcomes_of(group.trials).get(UNSERVED) else []
     if missed := summary.goal.broken_by(group):
         said.append(f"Your goal is not met: it {what_it_did(group, missed, summary)}.")
-    elif summary.goal.bounds and summary.goal_met and not summary.goal.open_in(group):
+    elif summary.goal.bounds and summary.goal_met:
         said.append(f"Your goal ({listed([each.text for each in summary.goal.bounds])}) is met.")
     return " ".join(said)

@@ -94,7 +94,7 @@ def _overlaps(decision: Decision, *, asked: bool) -> Iterator[tuple[str, Remedy]
                     f"{better_word(metric)} {noun_of(metric)}: in their median trials, "
                     f"one is {range_text(metric, own)}, and the other {range_text(metric, theirs)}."
                 )
-                yield text, rate_to_tell(metric, found[wider], found[other].value, wider.counted)
+                yield text, rate_to_tell(found[wider], found[other].value, wider.counted)
             if metric == cause:
                 break
 

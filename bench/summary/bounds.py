@@ -1,7 +1,4 @@
-"""The one rule by which a goal, a threshold and a study's constraint judge a bound.
-
-Each reads its trials through :meth:`bench.summary.metrics.Measure.bounded`. They differ only in the arguments below.
-"""
+"""The values that a bound allows, and which readings lie within them. :mod:`.judging` applies that to a cell."""
 
 from __future__ import annotations
 
@@ -13,22 +10,19 @@ import numpy as np
 from ..stats.intervals import quantile
 from .metrics import Reading
 
+EVERY_TRIAL, MEDIAN = 0.0, 0.5
+"""The shares of trials that may break a bound on events, and one on any other metric."""
+
 
 @dataclass(frozen=True)
 class Limits:
-    """The values that a metric may have.
+    """The values that a metric may have; None for no limit.
 
-    A gate has to pass or fail, so :meth:`met` follows one value of each reading: the less favourable end of an
-    undetected outage, and otherwise the estimate. :meth:`inside` says whether the trials could really tell.
-
-    Attributes:
-        at_most, at_least: None for no limit.
-        detected_only: ``at_most=0`` means that nothing is detected, since no load can prove that there was no outage.
+    No load can prove that there was no outage, so ``at_most=0`` asks that none is detected.
     """
 
     at_most: float | None = None
     at_least: float | None = None
-    detected_only: bool = False
 
     def broken(self, value: float) -> bool:
         """Whether an exact value, such as a rate over all trials, breaks them."""
@@ -38,12 +32,15 @@ class Limits:
         """For each trial, whether it breaks them."""
         return [self._outside(*self._ends(each)) for each in readings]
 
-    def met(self, readings: Sequence[Reading], *, always: bool = False) -> bool:
-        """Whether the median meets them, or with ``always`` every trial. What no trial measured meets none."""
+    def met(self, readings: Sequence[Reading], tolerated: float = MEDIAN) -> bool:
+        """Whether the estimates meet them: the median, or all but another share of the trials.
+
+        An undetected outage counts by its less favourable end. What no trial measured meets none.
+        """
         if not readings:
             return False
-        if always:
-            return not any(self.breaches(readings))
+        if tolerated != MEDIAN:
+            return sum(self.breaches(readings)) / len(readings) <= tolerated
         least, most = np.array([self._ends(each) for each in readings]).T
         return not self._outside(quantile(least, 0.5), quantile(most, 0.5))
 
@@ -58,7 +55,7 @@ class Limits:
         return self._outside(most, least)
 
     def _excused(self, reading: Reading) -> bool:
-        return self.detected_only and self.at_most == 0 and not reading.best
+        return self.at_most == 0 and reading.at_most
 
     def _ends(self, reading: Reading) -> tuple[float, float]:
         if self._excused(reading):

@@ -16,6 +16,7 @@ from .cells import Group
 from .cut_off import only_cut_off
 from .differences import Side, clear_differences, concession
 from .goals import Goal
+from .judging import Finding, Outcome
 from .metrics import LONGEST_OUTAGE, OUTAGE, UNSERVED, Measure, counts, measure
 from .outcomes import UNRECOVERED, VIOLATION, VOID, avoidable, has, is_final, set_aside, worst_frequencies
 from .promises import risk_of, stronger_than
@@ -48,7 +49,7 @@ class Decision:
         asked: further metrics that the user asked to see, and ``shown``: all those of the table.
         standard: by which its differences are tested.
         cut_off: the longest outage was that of a client that a fault cut off, so that of all requests is ranked.
-        unresolved: for the cells that have any, the bounds of which their trials cannot tell, by their text.
+        findings: what the trials of each cell say of each bound, by its text.
         futile: it is undecided, and further trials under the same load would not change that.
     """
 
@@ -71,8 +72,21 @@ class Decision:
     shown: tuple[Measure, ...] = ()
     standard: Standard = ANSWER
     cut_off: bool = False
-    unresolved: Mapping[Group, Mapping[str, OpenBound]] = field(default_factory=dict)
+    findings: Mapping[Group, Mapping[str, Finding]] = field(default_factory=dict)
     futile: bool = False
+
+    @cached_property
+    def unresolved(self) -> dict[Group, dict[str, OpenBound]]:
+        """For the cells that have any, the bounds that lie inside their ranges, by their text."""
+        return _unresolved(self.findings)
+
+    @property
+    def outcome(self) -> Outcome:
+        """Whether the leader meets the bounds. Without a leader, they are open if a cell is set aside only in doubt."""
+        if self.winner is not None:
+            return Outcome.of_all(each.outcome for each in self.findings[self.winner].values())
+        in_doubt = (group for group in self.remaining if {*self.aside[group]} <= {*self.unresolved.get(group, ())})
+        return Outcome.OPEN if any(in_doubt) else Outcome.MISSED
 
     @property
     def deciding(self) -> Sequence[Measure]:
@@ -177,6 +191,11 @@ class Decision:
         )
 
 
+def _unresolved(findings: Mapping[Group, Mapping[str, Finding]]) -> dict[Group, dict[str, OpenBound]]:
+    doubts = {group: {text: each.doubt for text, each in own.items() if each.doubt} for group, own in findings.items()}
+    return {group: own for group, own in doubts.items() if own}
+
+
 def _name(cause: Cause) -> str:
     return cause if isinstance(cause, str) else cause.name
 
@@ -213,7 +232,10 @@ def decide(
     """
     seen = {group: worst_frequencies(cell.trials for cell in group.parts) for group in groups}
     outcomes = {group: {name: has(name, found) for name, found in seen[group].items()} for group in groups}
-    aside = {group: missed for group in groups if (missed := goal.missed_by(group))}
+    ruled_out = goal.avoidable_among(groups)
+    findings = {group: goal.findings(group, ruled_out) for group in groups}
+    missed = {group: [text for text, each in findings[group].items() if not each.passes] for group in groups}
+    aside = {group: texts for group, texts in missed.items() if texts}
     aside |= {group: [VOID] for group in groups if not all(cell.counted for cell in group.parts)}
     bounded = [*(goal.columns[bound.key] for bound in goal.bounds), *goal.allowed]
     within = {group: outcomes[group] for group in groups if group not in aside}
@@ -226,17 +248,17 @@ def decide(
     if cut_off := longest in ranking and only_cut_off(group.trials for group in left):
         ranking = list(dict.fromkeys(measure(OUTAGE) if each == longest else each for each in ranking))
     counting, standard = avoidable(within, bounded), ANSWER.among(decisions)
-    unresolved = {group: bounds for group in groups if (bounds := goal.open_in(group))}
+    unresolved = _unresolved(findings)
     for group in [group for group in unresolved if group not in within]:  # a bad outcome may yet rule it out
         # An outage that outlasted the load, and the requests that it left, are what such a bound cannot yet judge.
         of_outage = any(each.metric.built_in in (OUTAGE, LONGEST_OUTAGE) for each in unresolved[group].values())
         same = (UNRECOVERED, UNSERVED) if of_outage and outcomes[group][UNRECOVERED] else ()
         bad = [name for name, had in outcomes[group].items() if had and name in counting and name not in same]
         aside[group] = sorted([*aside[group], *bad], key=lambda name: name in unresolved[group])
-    entries = {group: _entry(group, seen[group], aside.get(group, ()), counting, ranking, goal) for group in groups}
-    for group, bounds in unresolved.items():
-        blind = any(each.blind for each in bounds.values())
-        entries[group] = replace(entries[group], unresolved=[*bounds, *entries[group].unresolved], blind=blind)
+    entries = {
+        group: _entry(group, seen[group], aside.get(group, ()), counting, ranking, goal, findings[group])
+        for group in groups
+    }
     found = standing(entries, standard, strict=bool(goal.order), allows=allowed_harms)
 
     def causes(reasons: Mapping[Group, Reason]) -> dict[Group, Cause]:
@@ -257,7 +279,7 @@ def decide(
         shown=tuple(shown),
         standard=standard,
         cut_off=cut_off,
-        unresolved=unresolved,
+        findings=findings,
         futile=found.futile,
     )
     if winner is None:
@@ -304,6 +326,7 @@ def _entry(
     counting: Collection[str],
     ranking: Sequence[Measure],
     goal: Goal,
+    findings: Mapping[str, Finding],
 ) -> Entry:
     """A cell as a contest sees it. Missing a bound is a bad outcome, and so is having no usable trial."""
     outcomes, events = {}, []
@@ -317,14 +340,17 @@ def _entry(
     outcomes |= {name: found for name, found in seen.items() if name in counting}
     void = next((cell for cell in group.parts if not cell.counted), None)
     outcomes[VOID] = Frequency(0, len(group.trials)) if void is None else Frequency(len(void.trials), len(void.trials))
+    promised = next((text for text, each in findings.items() if each.allowed), "")  # no trial could change that
+    doubts = {text: each.doubt for text, each in findings.items() if each.doubt}
     return Entry(
         group.name,
         [sample_of(group, each) for each in ranking],
         outcomes,
         aside,
         final=[name for name in aside if is_final(name) or name in events],
-        refuted=VIOLATION if seen[VIOLATION].hits and aside else "",
-        unresolved=[*goal.too_few_in(group)],
+        refuted=VIOLATION if seen[VIOLATION].hits and aside else promised,
+        unresolved=[*doubts, *(text for text, each in findings.items() if each.needed)],
+        blind=any(each.blind for each in doubts.values()),
     )
 
 

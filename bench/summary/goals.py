@@ -16,15 +16,14 @@ from typing import Protocol
 
 from ..checkers.harm import WORDS as HARMS
 from ..errors import UsageError, unknown_name
-from ..metrics.catalog import metric_of
-from ..stats.rare import MONTH_S
+from ..metrics.catalog import ANY_HARM, metric_of
 from ..trial import Result
 from ..trial.programs import OWN_METRIC
 from ..units import parse_duration, seconds
 from .bounds import Limits
 from .cells import Group
-from .metrics import LONGEST_OUTAGE, Measure, column_of, own_measure, script_measure
-from .unresolved import OpenBound, open_bound
+from .judging import Finding, Outcome, forbidden, judge, ruled_out_by
+from .metrics import LONGEST_OUTAGE, Measure, column_of, own_measure, script_measure, short_names
 
 MONTH, SHARE, NONE, ALLOW = "month", "share", "no ", "allow "
 MORE = (">=", ">", "≥")
@@ -121,43 +120,30 @@ class Goal:
         metric = self.measure(self.columns[bound.key], trials.trials)
         return metric, trials.worst(metric).trials
 
-    def missed_by(self, trials: Sequence[Result] | Group) -> list[str]:
-        """The text of each bound that a cell does not meet. A metric that no trial measured meets none."""
-        return [each.text for each in self.bounds if not _met(each, *self.judged_by(each, trials))]
-
-    def open_in(self, trials: Sequence[Result] | Group) -> dict[str, OpenBound]:
-        """By its text, each bound of which a cell's trials cannot tell whether it is met."""
-        judged = ((each, *self.judged_by(each, trials)) for each in self.bounds)
-        return {each.text: found for each, metric, own in judged if (found := open_bound(metric, each.limits, own))}
-
-    def too_few_in(self, group: Group) -> dict[str, int]:
-        """By its text, each bound on a share that a cell meets in too few trials, with the number that it takes.
-
-        The cases of one trial need not be independent, so it takes 50 trials to see a share of 2%.
-        """
+    def findings(self, trials: Sequence[Result] | Group, avoidable: Collection[str] = ()) -> dict[str, Finding]:
+        """What a cell's trials say of each bound, by its text. ``avoidable`` is from :meth:`avoidable_among`."""
         found = {}
-        for bound in (each for each in self.bounds if each.limit > 0 and not each.more):
-            metric, trials = self.judged_by(bound, group)
-            needed = math.ceil(1 / bound.limit)
-            if metric.pooled and _met(bound, metric, trials) and len(metric.against_bounds(trials)) < needed:
-                found[bound.text] = needed
+        for bound in self.bounds:
+            metric, own = self.judged_by(bound, trials)
+            found[bound.text] = judge(metric, bound.limits, own, per_month=bound.unit in PERIODS, avoidable=avoidable)
         return found
 
+    def avoidable_among(self, settings: Sequence[Group]) -> set[str]:
+        """The harms that the goal forbids and one of these settings rules out."""
+        names = {name for each in self.bounds for name in forbidden(self.columns[each.key], each.limits)}
+        return names and (names & ruled_out_by(each.trials for each in settings))
+
+    def missed_by(self, trials: Sequence[Result] | Group) -> list[str]:
+        """The text of each bound that the estimate of a cell misses, even if its trials cannot tell."""
+        return [text for text, found in self.findings(trials).items() if not found.passes]
+
     def broken_by(self, trials: Sequence[Result] | Group) -> list[str]:
-        """Those of :meth:`missed_by` that the trials do not leave open."""
-        return [text for text in self.missed_by(trials) if text not in self.open_in(trials)]
+        """The text of each bound that a cell is shown to miss."""
+        return [text for text, found in self.findings(trials).items() if found.outcome == Outcome.MISSED]
 
-
-def _met(bound: Bound, metric: Measure, trials: Sequence[Result]) -> bool:
-    limits = bound.limits
-    if (found := metric.of(trials)) is None:
-        return False
-    if bound.unit in PERIODS:
-        months = sum(each.duration_s for each in trials if metric.read(each)) / MONTH_S
-        return not limits.broken(sum(each.worst for each in found.readings) / months)
-    if metric.pooled or (metric.harm and not metric.always):
-        return not limits.broken(found.worst)
-    return limits.met(metric.against_bounds(trials), always=metric.always)
+    def allows(self, harm: str) -> bool:
+        """Whether it accepts some of a harm: by ``allow``, or up to a bound."""
+        return harm in self.allowed or any(self.columns[each.key] in (harm, ANY_HARM) for each in self.bounds)
 
 
 class Quantity(Protocol):
@@ -186,10 +172,19 @@ def terms_of(text: str) -> list[str]:
     return [term.strip() for term in _BETWEEN.split(text) if term.strip()]
 
 
+def column_in_goal(name: str, own: Collection[str] = ()) -> str:
+    """The column that a name stands for in a goal, a threshold, a constraint, a comparison and the pytest fixture.
+
+    ``outage`` is the longest time for which any part of the requests was not served. A script's ``own`` metric comes
+    first, and an unknown name is returned as it is.
+    """
+    short = short_names() | {"outage": LONGEST_OUTAGE}
+    known = [*(each for each in (name, f"{name}_s") if each in own), short.get(name), short.get(f"{name}s")]
+    return next(filter(None, known), name)
+
+
 def goal_of(text: str, own: Collection[str] = ()) -> Goal:
     """Read a goal that names columns of a sweep's frame. An empty text is no goal.
-
-    Here ``outage`` is the longest time for which any part of the requests was not served.
 
     Args:
         text: as it was typed.
@@ -210,8 +205,8 @@ def goal_of(text: str, own: Collection[str] = ()) -> Goal:
             continue
         bound = _BOUND.fullmatch(f"{term.removeprefix(NONE)} <= 0" if term.startswith(NONE) else term)
         name = re.sub(r"[\s-]+", "_", (bound["name"] if bound else _BEST.sub("", term)).lower())
-        known = [each for each in (name, f"{name}_s") if each in own] + [LONGEST_OUTAGE] * (name == "outage")
-        column = known[0] if known else column_of(name, "metric in --want", own)
+        if (column := column_in_goal(name, own)) not in own:
+            column = column_of(column, "metric in --want", own)
         key = keys.setdefault(column, key_from(name))
         terms.append(f"{key} {bound['sign']} {bound['value']}" if bound else key)
         if (column in own or column.startswith(OWN_METRIC)) and (
@@ -225,7 +220,7 @@ def goal_of(text: str, own: Collection[str] = ()) -> Goal:
     for column in keys.keys() & {name for name in own if "." not in name}:
         mine = own_measure(column)
         metrics[keys[column]] = replace(mine, maximise=mine.maximise or column in higher)
-    found = parse(", ".join(terms), metrics, rates)
+    found = parse(", ".join(terms), metrics, rates) if terms or not allowed else Goal()
     return replace(goal, bounds=found.bounds, order=found.order, allowed=tuple(allowed))
 
 

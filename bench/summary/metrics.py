@@ -180,7 +180,7 @@ class Measure:
     @property
     def always(self) -> bool:
         """Whether a bound on it must hold in every trial."""
-        return metric_of(self.built_in).event
+        return metric_of(self.built_in).event or (self.built_in in harms.WORDS and not self.harm)
 
     def of(self, trials: Iterable[Result]) -> Estimate | None:
         """Its estimate; None if no trial measured it.

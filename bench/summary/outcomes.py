@@ -16,6 +16,8 @@ Key = TypeVar("Key")
 VIOLATION, OVERLOAD, UNPROVEN, UNRECOVERED, VOID = "violation", "overload", "unproven", "unrecovered", "void"
 IN_THE_MEDIAN = (UNSERVED, "needless_elections", "falsely_refused")
 """Columns that are a bad outcome if the median trial has any."""
+RISKS = {harm: f"risk_of_{harm}" for harm in harms.WORDS}
+"""For each harm, the bad outcome of a study's candidate that allows it although a constraint forbids it."""
 FATAL = (VIOLATION, OVERLOAD)
 """A cell with one of these is never recommended, even if every other cell has it too."""
 
@@ -64,7 +66,7 @@ def has(name: str, found: Frequency) -> bool:
 
 def is_final(name: str) -> bool:
     """Whether one trial with this outcome is enough, so that no further trial takes it back."""
-    return name == VIOLATION or name in harms.WORDS
+    return name == VIOLATION or name in harms.WORDS or name in RISKS.values()
 
 
 def _unproven(trial: Result) -> bool:

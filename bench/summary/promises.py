@@ -9,13 +9,14 @@ from typing import NamedTuple
 from protocols.family import Family
 from protocols.risks import CRASH, FAILOVER, SEVERAL_CRASHES, Happened
 
+from ..checkers.harm import done
 from ..checkers.transactions import levels
 from ..checkers.weak import lattice
 from ..errors import UsageError
 from ..results.decision import Risk
 from ..results.grid import axis_title
 from ..stats.judgement import LINEARIZABLE
-from ..trial import claims
+from ..trial import Result, claims
 from ..trial.mutation import load_family
 from .cells import Group
 
@@ -84,6 +85,27 @@ class _Promises:
 def risk_of(leader: Group, rivals: Iterable[Group], equal: Iterable[Group] = ()) -> Risk | None:
     """In what the leader promises less than a rival, or else one of the ``equal`` settings less than the leader."""
     return _weaker(leader, rivals) or next(filter(None, (_weaker(each, [leader]) for each in equal)), None)
+
+
+def harm_promises(trials: Sequence[Result]) -> dict[str, str]:
+    """Why a setting allows each harm after what happened in its trials; empty for a harm that it rules out.
+
+    A harm is absent if it was not measured, or the setting does neither. A failover depends on timers and on chance, so
+    to rule a harm out, a setting must not allow it after one either.
+    """
+    ran = [each for each in trials if each.protocol and each.error is None]
+    if not ran or (promises := _promises(Group({}, "", tuple(ran)))) is None:
+        return {}
+    trial, family = ran[0].spec, load_family(ran[0].spec.protocol)
+    allowed = at_risk = claims.allowed(trial, family)
+    if all(each.happened is not None for each in ran):
+        happened = {risk for each in ran for risk in each.happened or ()}
+        allowed = claims.allowed(trial, family, happened)
+        at_risk = claims.allowed(trial, family, {*happened, FAILOVER, *family.risky_marks})
+    excluded = {*promises.excludes, *(name for name in promises.allows if not at_risk.get(name))}
+    disproved = {name for each in ran for name in (excluded if each.verdict == "invalid" else done(each.harm))}
+    found = dict.fromkeys(sorted(excluded - disproved), "")
+    return found | {name: allowed[name] for name in promises.allows if allowed.get(name)}
 
 
 def tolerated(group: Group) -> int | None:

@@ -24,6 +24,7 @@ from .cells import Group, conditions_of, groups_of, leading, settings_of, split_
 from .choice import Decision, decide
 from .effects import OUTAGES, SPEED, Effects, effects_of
 from .goals import Goal, goal_of
+from .judging import Outcome
 from .metrics import LONGEST_OUTAGE, OUTAGE, THROUGHPUT, UNSERVED, Measure, columns_named, measure, script_measure
 from .outcomes import IN_THE_MEDIAN, outcomes_of
 from .varied import BUSIEST, descriptive_metrics, metrics_of_varied
@@ -51,6 +52,7 @@ class Summary:
         command: the command line of a sweep without a script; otherwise empty.
         raced: whether ``--decide`` was given.
         by_setting: of a sweep with ``choose``, the summary with one group for each setting. It makes the decisions.
+        untried: the number of cells without any trial, as when the budget ran out.
     """
 
     groups: tuple[Group, ...]
@@ -62,6 +64,7 @@ class Summary:
     command: str = ""
     raced: bool = False
     by_setting: Summary | None = None
+    untried: int = 0
 
     @property
     def answering(self) -> Summary:
@@ -188,9 +191,18 @@ class Summary:
         return next((each for each in weakest if each in forms), None)
 
     @property
+    def outcome(self) -> Outcome:
+        """Whether the leader meets the user's bounds under every condition, misses them, or the trials cannot tell."""
+        if not self.goal.bounds:
+            return Outcome.MET
+        if self.untried or not self.decisions:
+            return Outcome.OPEN
+        return Outcome.of_all(each.outcome for each in self.decisions)
+
+    @property
     def goal_met(self) -> bool:
-        """Whether some setting meets the user's bounds under every condition; True without bounds."""
-        return not self.goal.bounds or (bool(self.decisions) and all(each.winner for each in self.decisions))
+        """Whether the trials show that the user's bounds are met; True without bounds."""
+        return self.outcome == Outcome.MET
 
 
 def summarize(result: SweepResult) -> Summary:
@@ -213,6 +225,8 @@ def summarize(result: SweepResult) -> Summary:
     asked = tuple(each for each in measures if each.name in shown)
     command = description.command and (description.resume or description.command)
     cells = Summary(tuple(groups), measures, tuple(ranking), goal, tuple(unjudged), asked, command, description.decide)
+    tried = {cell for cell, _ in result.judged.in_cells()}
+    cells = replace(cells, untried=len(result.judged.description.points) - len(tried))
     if not (settings := settings_of(groups, description.choose, description.points)):
         return cells
     named = dict.fromkeys([*goal.columns.values(), *(each.name for each in (*ranking, *asked))])

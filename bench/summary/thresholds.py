@@ -2,30 +2,38 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
+from typing import NamedTuple
 
-from ..results.grid import describe
-from ..results.harmed import COLUMNS
-from ..results.result import Counts, SweepResult
-from ..trial import Result
+from ..results.grid import axis_title
+from ..units import listed, plural
 from .bounds import Limits
+from .cells import Group, conditions_of, split_by
+from .goals import column_in_goal
+from .judging import Finding, Outcome, forbidden, judge, ruled_out_by
 from .metrics import Measure, stored_measure
-from .unresolved import open_bound, remedy_text
+from .sweeps import Summary
+from .unresolved import remedy_text
+
+
+class Unmet(NamedTuple):
+    """A cell that is not shown to meet a threshold, with the sentence that says why."""
+
+    outcome: Outcome
+    text: str
 
 
 @dataclass(frozen=True)
 class Threshold:
-    """A bound on a cell's median that the sweep must keep; exit code 4 where it does not.
+    """A bound that every cell must meet, judged as a bound of ``--want`` is.
 
-    What was longer than could be observed counts as infinite, and so does a latency under overload or of a closed loop
-    with an outage. An outage too short to detect counts as the longest that the load could have missed. A metric that
-    no trial measured meets no bound. A percentile for which single trials have too few requests is that of all trials
-    together.
+    The exit code is 4 if a cell misses it, and 3 if the trials cannot tell.
 
     Attributes:
-        metric: a column of :meth:`SweepResult.frame`.
-        at_most, at_least: bounds, None for none.
+        metric: any name that ``--want`` takes.
+        at_most, at_least: bounds, None for none. On a harm, one below 1 is its share over all trials, and any other is
+            its count in each trial.
         worse_by: share by which the median may be worse than that of a ``--baseline``; without one, not at all.
     """
 
@@ -34,51 +42,60 @@ class Threshold:
     at_least: float | None = None
     worse_by: float | None = None
 
-    def broken_by(self, result: SweepResult) -> list[str]:
-        """One sentence for each cell and runtime whose median is out of bounds."""
-        result = result.without_repeated
-        frame = result.frame()
-        if frame.empty or (self.at_most is None and self.at_least is None):
+    def unmet_in(self, summary: Summary) -> list[Unmet]:
+        """Each cell and runtime that misses it, or whose trials cannot tell."""
+        if self.at_most is None and self.at_least is None:
             return []
-        if self.metric not in frame or (frame[self.metric].isna().all() and self.metric in COLUMNS):
-            return [f"no trial measured {self.metric}, so its bound cannot be checked"]
-        problems = ((where, self._problem(metric, trials)) for where, metric, trials in self._cells(result))
-        return [f"{where}: {problem}" for where, problem in problems if problem]
+        metric, limits = self._measure(summary), Limits(self.at_most, self.at_least)
+        if summary.groups and not any(group.estimate(metric) for group in summary.groups):
+            return [Unmet(Outcome.MISSED, f"no trial measured {self.metric}, so its bound cannot be checked")]
+        found = []
+        for cells in _under_equal_conditions(summary.groups):
+            avoidable = ruled_out_by(each.trials for each in cells) if forbidden(metric.built_in, limits) else ()
+            for cell in cells:
+                finding = judge(metric, limits, cell.trials, avoidable=avoidable)
+                if finding.outcome != Outcome.MET:
+                    found.append(Unmet(finding.outcome, f"{_where(cell)}: {self._why(finding, metric, cell)}"))
+        if summary.untried:
+            found.append(Unmet(Outcome.OPEN, f"{plural(summary.untried, 'cell')} had no trial of {self.metric}"))
+        return found
 
-    def left_open_by(self, result: SweepResult) -> list[str]:
-        """One sentence for each cell and runtime that passes by its estimate, although its trials cannot tell."""
-        return [
-            f"{where}: {self.metric} passes by its estimate{doubt}"
-            for where, metric, trials in self._cells(result.without_repeated)
-            if (doubt := self._doubt(metric, trials)) and not self._problem(metric, trials)
-        ]
+    def _measure(self, summary: Summary) -> Measure:
+        trials = [each for group in summary.groups for each in group.trials]
+        own = {name for each in trials for name in (*each.figures, *each.unmeasured)}
+        metric = summary.goal.measure(column_in_goal(self.metric, own), trials)
+        counted = metric.harm and max(self.at_most or 0, self.at_least or 0) >= 1
+        return stored_measure(metric.name) if counted else metric
 
-    def _cells(self, result: SweepResult) -> Iterator[tuple[str, Measure, list[Result]]]:
-        if not result.rows:
-            return
-        metric = stored_measure(self.metric, (row.result for row in result.rows))  # a harm is a count here
-        for (cell, runtime), rows in result.frame().groupby(["cell", "runtime"]):
-            point = describe(result.description.points[int(str(cell))])
-            where = f"{point} ({'live' if runtime == 'ray' else 'simulated'})"
-            if told := Counts.of(rows).text():
-                where += f", {told}"
-            yield where, metric, [result.rows[at].result for at in rows.index]
-
-    def _problem(self, metric: Measure, trials: list[Result]) -> str:
-        if (found := metric.shown(trials)) is None:
+    def _why(self, finding: Finding, metric: Measure, cell: Group) -> str:
+        limits = Limits(self.at_most, self.at_least)
+        if (found := cell.estimate(metric)) is None:
             return f"no complete trial measured {self.metric}"
-        name, doubt = f"{'pooled' if found.pool else 'median'} {self.metric}", self._doubt(metric, trials)
-        readings = metric.against_bounds(trials)
-        if self.at_most is not None and not Limits(self.at_most, detected_only=True).met(readings):
-            problem = f"is above {self.at_most:g}"
-            if found.value <= self.at_most:
-                problem = "meets no bound, because the system was overloaded or a closed loop had a longer outage"
-            return f"{name} {'up to ' * found.at_most}{found.value:.4g} {problem}{doubt}"
-        if not Limits(at_least=self.at_least).met(readings if found.pool else found.readings):
-            return f"{name} {0 if found.at_most else found.value:.4g} is below {self.at_least:g}{doubt}"
-        return ""
+        if finding.allowed:
+            return f"it allows {listed([*map(axis_title, finding.allowed)])}, which another cell rules out"
+        if finding.needed:
+            return f"it takes at least {finding.needed} trials to show the bound on {self.metric}"
+        if finding.doubt:
+            remedy = remedy_text([finding.doubt.remedy])
+            return f"these trials cannot tell whether {self.metric} is within its bound; {remedy}"
+        if metric.always or (metric.harm and self.at_most == 0):
+            breaches = limits.breaches(metric.against_bounds(cell.trials))
+            return f"{self.metric} is out of bounds in {sum(breaches)} of {plural(len(breaches), 'trial')}"
+        name = f"{'pooled' if found.pool or metric.pooled or metric.harm else 'median'} {self.metric} {found.value:.4g}"
+        if self.at_least is not None and found.value < self.at_least:
+            return f"{name} is below {self.at_least:g}"
+        if limits.broken(found.value):
+            return f"{name} is above {self.at_most:g}"
+        return f"{name} meets no bound, because the system was overloaded or a closed loop had a longer outage"
 
-    def _doubt(self, metric: Measure, trials: list[Result]) -> str:
-        if (found := open_bound(metric, Limits(self.at_most, self.at_least, detected_only=True), trials)) is None:
-            return ""
-        return f", but these trials cannot tell whether the bound holds; {remedy_text([found.remedy])}"
+
+def _under_equal_conditions(groups: Sequence[Group]) -> Iterator[list[Group]]:
+    for runtime in dict.fromkeys(group.runtime for group in groups):
+        cells = [group for group in groups if group.runtime == runtime]
+        yield from split_by(conditions_of(cells), cells)
+
+
+def _where(cell: Group) -> str:
+    void = len(cell.trials) - len(cell.counted)
+    where = f"{cell.name or 'the cell'} ({'live' if cell.runtime == 'ray' else 'simulated'})"
+    return f"{where}, {void} of {plural(len(cell.trials), 'trial')} void" if void else where

@@ -12,7 +12,7 @@ from ..stats.significance import ALPHA, FEWEST
 from ..trial import Result
 from ..trial.capacity import CAPACITY
 from .bounds import Limits
-from .metrics import LONGEST_OUTAGE, OUTAGE, Measure, Reading, counts, measure
+from .metrics import Measure, Reading, counts
 from .percentiles import Pool, more_than_chance
 
 SPARE = 1.25
@@ -84,28 +84,20 @@ def _remedy(metric: Measure, reading: Reading, pool: Pool | None, limit: float, 
         return Remedy(rate=limit if math.isfinite(reading.best) else 0.0)
     if math.isinf(reading.worst):
         return Remedy(duration_s=_rounded_up(duration_s + SPARE * limit - reading.best))
-    return rate_to_tell(metric, reading, limit, trials)
+    return rate_to_tell(reading, limit, trials)
 
 
-def rate_to_tell(metric: Measure, reading: Reading, other: float, trials: Sequence[Result]) -> Remedy:
+def rate_to_tell(reading: Reading, other: float, trials: Sequence[Result]) -> Remedy:
     """The rate at which the range of an outage should no longer hold another value.
 
     The range comes from the pauses between requests, so it shrinks as the rate grows. But no rate shows that there
-    was no outage at all, none shortens a client's ordinary wait, and a search for capacity already ran at the highest.
+    was no outage at all, and a search for capacity already ran at the highest.
     """
     if other <= 0 or any(each.capacity for each in trials):
-        return Remedy()
-    if metric.built_in == LONGEST_OUTAGE and 2 * sum(_ordinary_wait_s(each) > other for each in trials) > len(trials):
         return Remedy()
     distance_s = max(abs(reading.value - other), EQUAL * other) if reading.best else other / 2
     present = max(each.spec.workload.rate or 0.0 for each in trials)
     return Remedy(rate=_rounded_up(max(2 * present, REQUESTS / distance_s)))
-
-
-def _ordinary_wait_s(trial: Result) -> float:
-    """The upper end of an undetected longest outage, if that is one client's wait and no pause of all; otherwise 0."""
-    longest, of_all = measure(LONGEST_OUTAGE).read(trial), measure(OUTAGE).read(trial)
-    return longest.worst if longest and of_all and longest.at_most and longest.worst > of_all.worst else 0.0
 
 
 def _rounded_up(value: float) -> float:

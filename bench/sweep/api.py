@@ -31,7 +31,7 @@ from ..results.store import Description, RunFolder, Skipped
 from ..runtime.calibration import Calibration, Service, check_service, kept
 from ..stats.knee import Saturation
 from ..stats.looks import Precision
-from ..summary.goals import goal_of
+from ..summary.goals import column_in_goal, goal_of
 from ..summary.metrics import column_of
 from ..summary.thresholds import Threshold
 from ..trial import Result
@@ -78,7 +78,7 @@ class Sweep:
         budget_s: the limit on the total wall time, in seconds. None means no limit.
         metric: the column by which cells are ranked first, lowest best; ``--want "highest NAME"`` reverses that. It is
             also shown while the sweep runs.
-        thresholds: bounds on the median of each cell. If one is missed, the exit code is 4.
+        thresholds: bounds that every cell must meet. They are judged as those of ``want`` are.
         conclude: turns the result into an answer, with text and plots.
         service: the service times of simulated trials. ``default`` times are the same on every machine, and
             ``calibrated`` ones come from the last floor measured on this machine. A resumed sweep keeps the times that
@@ -246,7 +246,7 @@ class Sweep:
             return  # the names of the script's own metrics are known only after a trial has run
         check_metric(self.metric)
         for threshold in self.thresholds:
-            check_metric(threshold.metric)
+            check_metric(column_in_goal(threshold.metric))
         if self.precision is not None:
             self.precision.validate()
             check_metric(self.precision.metric)

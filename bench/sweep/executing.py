@@ -13,7 +13,6 @@ from typing import TYPE_CHECKING
 from ..durations.settings import echo
 from ..errors import (
     EXIT_HARNESS,
-    EXIT_THRESHOLD,
     EXIT_USAGE,
     EXIT_VALID,
     HarnessError,
@@ -27,6 +26,7 @@ from ..literal import escaped_output
 from ..results import mirror
 from ..results.result import Options
 from ..summary import summarize
+from ..summary.judging import Outcome
 from ..units import were
 from . import publishing
 from .dryrun import dry_run
@@ -104,10 +104,10 @@ def _execute(sweep: Sweep, options: Options, script: str, path: Path | None) -> 
         print(f"stopped: {were(len(result.rows), 'trial')} kept; to resume, run the same command with --out {folder}")
         return EXIT_INTERRUPTED
     conclusion, problem = conclusion_of(sweep, result)
-    broken = [sentence for threshold in sweep.thresholds for sentence in threshold.broken_by(result)]
-    left_open = [sentence for threshold in sweep.thresholds for sentence in threshold.left_open_by(result)]
-    for sentence in (*broken, *left_open):
-        print(f"threshold: {sentence}")
+    summary = summarize(result) if sweep.thresholds or result.description.want else None
+    unmet = [each for threshold in sweep.thresholds if summary for each in threshold.unmet_in(summary)]
+    for each in unmet:
+        print(f"threshold: {each.text}")
     for sentence in result.uncounted() if conclusion.ruling is None else ():  # the shared answer says that itself
         print(f"trials: {sentence}")
     print()
@@ -134,9 +134,8 @@ def _execute(sweep: Sweep, options: Options, script: str, path: Path | None) -> 
     if target is not None:
         record = publishing.publish(sweep, options, result, target)
         print(f"published: {os.path.relpath(target.folder)}, as {record.command}")
-    # A script that chooses a setting has answered its question even if none will do. Only the user's goal is a gate.
-    missed = bool(options.want if sweep.choose else result.description.want) and not summarize(result).goal_met
-    codes = [result.exit_code(options.fail_on_harm)] + [EXIT_THRESHOLD] * (bool(broken) or missed)
+    goal = Outcome.of_all([summary.outcome, *(each.outcome for each in unmet)]) if summary else Outcome.MET
+    codes = [result.exit_code(options.fail_on_harm), goal.value]
     if before is not None:
         codes.append(against(before, of_sweep(result), tolerances(sweep.thresholds), force=options.force))
         if codes[-1] == EXIT_USAGE:

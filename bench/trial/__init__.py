@@ -90,7 +90,7 @@ __all__ = [
 ]
 
 SCHEMA_VERSION = 1
-METRICS_VERSION = 4
+METRICS_VERSION = 5
 """Raised when the same history would get other numbers; see :attr:`Result.metrics_version`."""
 LIVENESS = 10_000_000_000
 """The default of :attr:`Trial.liveness`, in ns."""
@@ -326,7 +326,7 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
 
     Attributes:
         metrics_version: the rules by which its numbers were computed: 1 up to release 0.3.0, 2 in 0.4.0, 3 in 0.5.0,
-            and 4 since. Numbers of different versions may not be comparable.
+            4 in 0.6.0, and 5 since. Numbers of different versions may not be comparable.
         throughput_ops_s: served requests per second that the system kept up over the measured window.
         backlog_growth: how many more of the served requests were open at the window's end than at its start.
         connecting: the clients' first requests, which the latencies leave out.
@@ -501,6 +501,9 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
     def __post_init__(self) -> None:
         if self.not_applicable:  # msgspec also calls this when it decodes a stored result
             msgspec.structs.force_setattr(self, "checks", Checks(self.checks, self.not_applicable))
+        if self.metrics_version < 5 and self.protocol == "primary" and "ship_delay_s" not in self.spec.params:
+            without_lag = {**self.spec.params, "ship_delay_s": 0.0}  # the default up to release 0.6.0
+            msgspec.structs.force_setattr(self, "spec", msgspec.structs.replace(self.spec, params=without_lag))
         if self.metrics_version == 1 and self.void_reason and not self.void_cause:
             for name, value in zip(("void_cause", "hindrance"), stored_cause(self.void_reason), strict=True):
                 msgspec.structs.force_setattr(self, name, value)

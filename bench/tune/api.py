@@ -13,7 +13,7 @@ from pathlib import Path
 import msgspec
 
 from ..bundle.loading import unchanging
-from ..errors import EXIT_HARNESS, EXIT_THRESHOLD, EXIT_UNKNOWN, EXIT_VALID, EXIT_VIOLATION, worst_exit
+from ..errors import EXIT_HARNESS, EXIT_VALID, EXIT_VIOLATION, worst_exit
 from ..execution.runner import stop_on_sigterm
 from ..literal import escaped_output
 from ..provenance import provenance
@@ -431,7 +431,6 @@ def _live(study: Study, result: StudyResult, folder: Path, options: TuneOptions)
 
 
 def exit_code(result: StudyResult) -> int:
-    """1 after a violation of safety, 70 after a failure, 3 if all trials were void, 4 if nothing is recommended."""
+    """1 after a violation of safety, 70 after a failure, and otherwise that of its goal."""
     codes = [EXIT_VIOLATION] * bool(result.violations) + [EXIT_HARNESS] * bool(result.failed)
-    void = bool(result.finalists) and not result.stuck and all(each.void == each.trials for each in result.finalists)
-    return worst_exit([*codes, *[EXIT_UNKNOWN if void else EXIT_THRESHOLD] * (result.recommended is None)])
+    return worst_exit([*codes, result.outcome.value])

@@ -20,7 +20,7 @@ from ..summary import metrics as summary
 from ..summary.choice import allowed_harms
 from ..summary.cut_off import only_cut_off
 from ..summary.differences import Side, clear_differences
-from ..summary.outcomes import VOID, is_final
+from ..summary.outcomes import RISKS, VOID, is_final
 from ..summary.promises import risk_of
 from . import metrics
 from .choice import costs_of, pareto, samples_in, samples_of, standing_of
@@ -31,7 +31,7 @@ from .outcome import Estimate, Finalist, Kept, fresh_seeds
 from .search import MOST_VOID, STUCK, VIOLATIONS, Candidate, Search, broken_flags, finalists, hardest, same_setting
 from .study import YOURS, Objective, Point, Study
 from .tie_break import safest
-from .unresolved import best_in_doubt, open_constraints
+from .unresolved import best_in_doubt, finding_of, open_constraints
 
 Measure = Callable[[Sequence[Wanted]], list[Measurement]]
 
@@ -57,9 +57,14 @@ class Again:
     held: bool | None = None
 
     @property
+    def searched(self) -> Sequence[Measurement]:
+        """Its trials in the search."""
+        return self.candidate.found if self.candidate else ()
+
+    @property
     def every(self) -> list[Measurement]:
         """With the trials of the search: a rare loss need not come up again on the fresh seeds."""
-        return [*self.found, *(self.candidate.found if self.candidate else ())]
+        return [*self.found, *self.searched]
 
     @property
     def group(self) -> Group:
@@ -95,16 +100,22 @@ def on_fresh_seeds(rows: Sequence[Again], study: Study, measure: Measure) -> lis
     return [replace(row, found=tuple(found[at :: len(rows)])) for at, row in enumerate(rows)]
 
 
-def kept(found: Sequence[Measurement], study: Study) -> dict[str, Kept]:
-    """How each constraint fared, violations of safety first, then of liveness; each under its worst condition."""
-    counts = {VIOLATIONS: ([each.unsafe for each in found], 0.0), STUCK: ([each.stuck for each in found], 0.0)}
-    for constraint in study.constraints:
-        counts[constraint.name] = (broken_flags(hardest(found, constraint), constraint), constraint.tolerated)
-    computed = {each.name for each in study.constraints if each.computed is not None}
-    return {name: _kept(flags, tolerated, name in computed) for name, (flags, tolerated) in counts.items()}
+def kept(found: Sequence[Measurement], study: Study, earlier: Sequence[Measurement] = ()) -> dict[str, Kept]:
+    """How each constraint fared, violations of safety first, then of liveness; each under its worst condition.
+
+    A harm that no trial may have also counts if one of the ``earlier`` trials of the search had it.
+    """
+    fared = {VIOLATIONS: _kept([each.unsafe for each in found]), STUCK: _kept([each.stuck for each in found])}
+    for each in study.constraints:
+        trials = [*found, *earlier] if any(metrics.harmed(earlier, each)) else found
+        findings = (finding_of(part, each) for part in by_condition(found))
+        passes = all(finding.passes for finding in findings if finding)
+        flags = broken_flags(hardest(trials, each), each)
+        fared[each.name] = _kept(flags, each.tolerated, computed=each.computed is not None, passes=passes)
+    return fared
 
 
-def _kept(flags: Sequence[bool], tolerated: float, computed: bool) -> Kept:
+def _kept(flags: Sequence[bool], tolerated: float = 0.0, *, computed: bool = False, passes: bool = True) -> Kept:
     found = share(list(flags))
     broken, n = sum(flags), len(flags)
     if n == 0:
@@ -116,7 +127,7 @@ def _kept(flags: Sequence[bool], tolerated: float, computed: bool) -> Kept:
     elif found.low > tolerated:
         word = "broken"
     else:
-        word = "likely" if found.estimate <= tolerated else "unlikely"
+        word = "likely" if passes and found.estimate <= tolerated else "unlikely"
     return Kept(broken=broken, trials=n, share=Estimate.of(found), tolerated=tolerated, word=word, computed=computed)
 
 
@@ -143,11 +154,14 @@ class Contest:
     def __init__(self, rows: Sequence[Again], study: Study) -> None:
         self.rows, self.study = rows, study
         self.estimates = [row.estimates(study) for row in rows]
-        self.constraints = [kept(row.found, study) for row in rows]
+        self.constraints = [kept(row.found, study, row.searched) for row in rows]
         self.unresolved = [open_constraints(row.found, study) for row in rows]
         outside = [bool(study.command) and row.default and not study.inside(row.point) for row in rows]
         admitted = [self._admitted(at) and not outside[at] for at in range(len(rows))]
         bad = metrics.aside([metrics.outcomes(row.every, study) for row in rows], admitted)
+        for at, row in enumerate(rows):  # the candidate that rules a harm out need not be a finalist
+            risks = [name for name in RISKS.values() if row.candidate and name in row.candidate.aside]
+            bad[at] = tuple(dict.fromkeys([*risks, *bad[at]]))
         self.aside = [
             bad[at] + (NOT_HELD,) * (row.held is False) + (OUTSIDE,) * outside[at] for at, row in enumerate(rows)
         ]
@@ -216,7 +230,7 @@ class Contest:
         outcomes = {name: metrics.frequency(row.every, name) for name in bad}
         outcomes |= {name: Frequency(each.broken, each.trials) for name, each in constraints.items()}
         aside = [*(name for name, each in constraints.items() if each.word not in ("holds", "likely")), *self.aside[at]]
-        lasting = [name for name in aside if name in (NOT_HELD, OUTSIDE)]
+        lasting = [name for name in aside if name in (NOT_HELD, OUTSIDE, *RISKS.values())]
         lasting += [name for name, each in constraints.items() if each.word in ("broken", "unknown")]
         lasting = [name for name in lasting if name not in unresolved]
         if at not in self.safe and not aside:  # its trials were void or measured too little, or another is safer

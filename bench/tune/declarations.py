@@ -8,7 +8,6 @@ from typing import Any
 
 from ..results.figure import Figure
 from ..summary.bounds import Limits
-from ..summary.metrics import OUTAGE
 
 Point = dict[str, Any]
 """A value for each parameter: a candidate."""
@@ -99,9 +98,9 @@ class Constraint:
 
     Attributes:
         name: what must not be, in the words of the report: ``an election without need``.
-        figure: the metric, as the name of a column or a function of a trial's result.
-        at_most, at_least: bounds on the metric; None for none.
-        tolerated: share of trials that may break them.
+        figure: the metric, as a name that ``--want`` takes or a function of a trial's result.
+        at_most, at_least: bounds on the metric; None for none. On a harm, one below 1 is its share over all trials.
+        tolerated: share of trials that may break them. With 0.5, the median trial decides.
         seen: what the metric is counted out of in one trial, such as its reads. The bound is then on the rate over all
             trials.
         computed: the metric of a candidate, from its point alone, where no trial is needed; ``figure`` is then unused.
@@ -120,7 +119,7 @@ class Constraint:
     @property
     def limits(self) -> Limits:
         """Its bounds, as the summary judges them."""
-        return Limits(self.at_most, self.at_least, detected_only=self.figure == OUTAGE)
+        return Limits(self.at_most, self.at_least)
 
     def broken(self, value: float) -> bool:
         """Whether a trial with that figure breaks it."""

@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
+from ..checkers.harm import WORDS as HARMS
 from ..errors import UsageError
 from ..report import earlier_answers, wording
 from ..report.model import number_text
@@ -50,6 +51,8 @@ def wished(study: Study, text: str, stalls: Lengths | None) -> Study:
     Raises:
         UsageError: the wish is none of this study.
     """
+    if study.function is None:
+        study = replace(study, constraints=[_as_bound(each, study) for each in study.constraints])
     if not text:
         return replace(study, stalls=stalls)
     declared = study.objectives
@@ -75,6 +78,18 @@ def wished(study: Study, text: str, stalls: Lengths | None) -> Study:
         constraints=[*(each for each in study.constraints if each.name not in gone), *added],
         watched=[each for each in study.constraints if each.name in gone],
     )
+
+
+def _as_bound(constraint: Constraint, study: Study) -> Constraint:
+    """A script's constraint, with the meaning that its metric has in ``--want``."""
+    name = constraint.figure
+    if not isinstance(name, str) or constraint.computed or constraint.seen or study.measure is not None:
+        return constraint
+    column = goals.column_in_goal(name)
+    if column in HARMS and 0 < (constraint.at_most or 0) < 1 and not constraint.tolerated:
+        share = metrics.rate(column)
+        return replace(constraint, figure=share.figure or "", seen=share.seen)
+    return replace(constraint, figure=column)
 
 
 def _with_metrics(study: Study, goal: Goal, searched: Mapping[str, Objective]) -> Study:

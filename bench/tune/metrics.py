@@ -11,8 +11,19 @@ from ..results.figure import LATENCIES, figure_of
 from ..results.grid import axis_title
 from ..stats.decision import Frequency
 from ..stats.rare import MONTH_S
+from ..summary.judging import forbidden
 from ..summary.metrics import LONGEST_OUTAGE, OUTAGE, Estimate, Reading, cost, measure, short_names
-from ..summary.outcomes import IN_THE_MEDIAN, UNPROVEN, UNRECOVERED, VIOLATION, frequencies, outcomes_of, set_aside
+from ..summary.outcomes import (
+    IN_THE_MEDIAN,
+    RISKS,
+    UNPROVEN,
+    UNRECOVERED,
+    VIOLATION,
+    frequencies,
+    outcomes_of,
+    set_aside,
+)
+from ..summary.promises import harm_promises
 from ..trial import Result
 from .conditions import by_condition
 from .log import Measurement
@@ -127,6 +138,19 @@ def breaches(found: Sequence[Measurement], constraint: Constraint) -> list[bool]
     return constraint.limits.breaches(readings(found, constraint))
 
 
+def forbidden_by(constraint: Constraint) -> tuple[str, ...]:
+    """The harms that no trial may have."""
+    column = constraint.figure.column if isinstance(constraint.figure, HarmShare) else constraint.figure
+    return forbidden(column, constraint.limits) if isinstance(column, str) and not constraint.tolerated else ()
+
+
+def harmed(found: Sequence[Measurement], constraint: Constraint) -> list[bool]:
+    """For each trial that measured a harm which the constraint forbids, even a void one, whether it had any."""
+    names = forbidden_by(constraint)
+    measured = ([harm for name in names if (harm := each.harm.get(name)) and harm.of] for each in results(found))
+    return [any(harm.count for harm in own) for own in measured if own]
+
+
 def comparable(objectives: Sequence[float]) -> bool:
     """Whether a candidate with these objectives can be ranked: all were measured, and not all are infinite."""
     return not any(map(math.isnan, objectives)) and any(map(math.isfinite, objectives))
@@ -157,7 +181,11 @@ def outcomes(found: Sequence[Measurement], study: Study) -> dict[str, bool]:
     own = replaced(study)
     own += list(HARMS) * ("harmful" in own)
     parts = [outcomes_of(results(part)) for part in by_condition(found)]
-    return {name: any(each.get(name) for each in parts) for part in parts for name in part if name not in own}
+    had = {name: any(each.get(name) for each in parts) for part in parts for name in part if name not in own}
+    if not (names := [name for each in study.constraints for name in forbidden_by(each)]):
+        return had
+    promises = harm_promises(results(found))
+    return had | {RISKS[name]: bool(promises[name]) for name in names if name in promises}
 
 
 def frequency(found: Sequence[Measurement], outcome: str) -> Frequency:
@@ -171,9 +199,15 @@ def aside(own: Sequence[Mapping[str, bool]], admitted: Sequence[bool]) -> list[t
 
     Args:
         own: the :func:`outcomes` of each candidate.
-        admitted: whether it keeps the constraints. Only such a candidate shows that an outcome can be avoided.
+        admitted: whether it keeps the constraints. Only such a candidate shows that an outcome can be avoided, but any
+            may rule out the risk of a harm.
     """
     kinds = {tuple(each.items()): each for each, counts in zip(own, admitted, strict=True) if counts}
     rivals = list(kinds.values())
-    found = (set_aside(dict(enumerate([each, *rivals]))).get(0, ()) for each in own)
-    return [tuple(name for name in names if name != VIOLATION) for names in found]
+    risks = [name for name in RISKS.values() if any(each.get(name) is False for each in own)]
+
+    def reasons(outcomes: Mapping[str, bool]) -> tuple[str, ...]:
+        names = [*filter(outcomes.get, risks), *set_aside(dict(enumerate([outcomes, *rivals]))).get(0, ())]
+        return tuple(name for name in dict.fromkeys(names) if name != VIOLATION)
+
+    return [*map(reasons, own)]

@@ -19,6 +19,7 @@ from ..stats.contest import Form
 from ..stats.intervals import LEVEL, Interval, interval
 from ..stats.rare import Lengths
 from ..summary import metrics as summary
+from ..summary.judging import Outcome
 from ..units import plural
 from . import metrics
 from .curve import Curve
@@ -317,6 +318,22 @@ class StudyResult(msgspec.Struct, frozen=True, kw_only=True):
     def mark(self) -> str:
         """What tables and plots call the finalist that leads."""
         return MARKS[self.form or "decided"]
+
+    @property
+    def outcome(self) -> Outcome:
+        """Whether the recommended setting meets the constraints. Without one, they are open if a finalist may do so."""
+        unresolved = self.decision.unresolved if self.decision else ()
+        if self.recommended is not None:
+            in_doubt = any(point == point_of(self, self.recommended) for point, _ in unresolved)
+            return Outcome.OPEN if in_doubt else Outcome.MET
+
+        def may_meet(each: Finalist) -> bool:
+            doubts = {name for point, name in unresolved if point == each.point}
+            missed = {name for name, kept in each.constraints.items() if kept.word not in ("holds", "likely")}
+            return bool(doubts) and missed <= doubts and not each.aside
+
+        void = bool(self.finalists) and not self.stuck and all(each.void == each.trials for each in self.finalists)
+        return Outcome.OPEN if void or any(map(may_meet, self.finalists)) else Outcome.MISSED
 
     @property
     def ranked(self) -> list[Finalist]:

@@ -128,8 +128,10 @@ def value(found: Sequence[Measurement], objective: Objective) -> float:
 def broken_flags(found: Sequence[Measurement], constraint: Constraint) -> list[bool]:
     """For each trial that measured its metric, whether it broke the constraint.
 
-    Of a rate over all trials it is the same for all of them.
+    Of a rate above zero over all trials, it is the same for all of them.
     """
+    if flags := metrics.harmed(found, constraint):
+        return flags
     if constraint.computed is not None or constraint.seen is not None:
         rate = rate_of(found, constraint)
         return [] if rate is None else [constraint.broken(rate)] * len(found)
@@ -154,6 +156,8 @@ def _excesses(found: Sequence[Measurement], study: Study) -> tuple[float, ...]:
 
 def excess(found: Sequence[Measurement], constraint: Constraint) -> float:
     """How far the trials of one condition are beyond a constraint: above 0, it is broken."""
+    if any(metrics.harmed(found, constraint)):
+        return 1.0
     if (rate := rate_of(found, constraint)) is not None:
         return over(rate, constraint)
     flags = broken_flags(found, constraint)

@@ -6,12 +6,13 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from ..checkers.harm import WORDS as HARMS
+from ..summary.judging import Finding, Outcome, judge
 from ..summary.metrics import measure
-from ..summary.unresolved import OpenBound, open_bound
+from ..summary.unresolved import OpenBound
 from . import metrics
 from .conditions import by_condition
 from .log import Measurement
-from .search import Candidate, Search, excess, excesses, finalists, with_aside
+from .search import Candidate, Search, excesses, finalists, with_aside
 from .study import Constraint, Study
 
 
@@ -20,18 +21,19 @@ def open_constraints(found: Sequence[Measurement], study: Study) -> dict[str, Op
     return {each.name: bound for each in study.constraints if (bound := _open(found, each))}
 
 
-def _open(found: Sequence[Measurement], constraint: Constraint) -> OpenBound | None:
-    column = constraint.figure
-    if not isinstance(column, str) or column in HARMS or constraint.computed or constraint.seen:
+def finding_of(found: Sequence[Measurement], constraint: Constraint) -> Finding | None:
+    """What the trials of one condition say of a bound on a column. None for a harm, a rate or a function's metric."""
+    column, trials = constraint.figure, metrics.results(found)
+    if not trials or not isinstance(column, str) or column in HARMS or constraint.computed or constraint.seen:
         return None
-    q = constraint.tolerated if constraint.at_most is None else 1 - constraint.tolerated
-    first = None
-    for part in by_condition(found):
-        bound = open_bound(measure(column), constraint.limits, metrics.results(part), q)
-        if bound is None and excess(part, constraint) > 0:
-            return None
-        first = first or bound
-    return first
+    return judge(measure(column), constraint.limits, trials, tolerated=constraint.tolerated)
+
+
+def _open(found: Sequence[Measurement], constraint: Constraint) -> OpenBound | None:
+    findings = [each for part in by_condition(found) if (each := finding_of(part, constraint))]
+    if Outcome.of_all(each.outcome for each in findings) != Outcome.OPEN:
+        return None
+    return next(each.doubt for each in findings if each.doubt)
 
 
 def best_in_doubt(search: Search, study: Study) -> list[Candidate]:

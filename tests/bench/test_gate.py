@@ -111,6 +111,20 @@ def test_the_gate_records_the_metric_and_fails_only_on_a_slower_configuration(tm
     assert code == 1 and "test_p99" in regressed and "test_time" in regressed and "test_zero" not in regressed, output
 
 
+def test_harm_fails_unless_the_goal_allows_it(tmp_path: Path) -> None:
+    source = """
+import pytest
+
+LAGGING = {"param": {"sync_replicas": 0, "ship_delay_s": 0.1}, "fault": "crash n1 at 300ms", "mix": "write=1"}
+
+@pytest.mark.parametrize("want", ["", "allow lost_writes", "lost_writes <= 50%", "lost_writes <= 1%"], ids=range(4))
+def test_it(quorumbench, want):
+    quorumbench("primary", metric="p50", rounds=1, rate=100, duration=1, want=want, **LAGGING)
+"""
+    _, output = run_pytest(tmp_path, source, "-rA")
+    assert [f"PASSED test_it.py::test_it[{at}]" in output for at in range(4)] == [False, True, True, False], output
+
+
 def test_other_projects_do_not_import_the_harness(tmp_path: Path) -> None:
     source = """
 import sys
@@ -142,6 +156,8 @@ REFUSED = {
     "'raft', metric='elect', duration=0.2": "metric 'elect_s' was not measured in the trial with seed 1",
     "'raft', metric='max', duration=9, rate=20, fault='crash majority at 2s for 6s'": "beyond what was observed",
     "'raft', metric='time_per_operation', duration=1, rate=200": "would only repeat the given rate",
+    "'raft', want='p50'": "use metric='p50'",
+    "'raft', want='outag <= 1s'": "did you mean 'outage'?",
     "'raft', rounds=0": "rounds 0 is out of range",
     "'raft', seed='x'": "seed 'x' is invalid",
     "'raft', session=None": "use pytest --quorumbench-address",
@@ -162,8 +178,8 @@ def test_what_is_not_valid_or_not_measured_fails_and_is_not_saved(tmp_path: Path
 
 @pytest.mark.long
 @pytest.mark.parametrize("options", [("--benchmark-disable",), ("-pxdist.plugin", "-n1")], ids=["disable", "xdist"])
-def test_disabled_benchmarks_run_one_round_and_cannot_pass_a_comparison(tmp_path: Path, options: tuple[str]) -> None:
-    source = "def test_it(quorumbench):\n    assert len(quorumbench('raft', duration=0.1)) == 1\n"
+def test_disabled_benchmarks_run_every_round_and_cannot_pass_a_comparison(tmp_path: Path, options: tuple[str]) -> None:
+    source = "def test_it(quorumbench):\n    assert len(quorumbench('raft', duration=0.1)) == 5\n"
     code, output = run_pytest(tmp_path, source, *options)
     assert code == 0, output
     code, output = run_pytest(tmp_path, source, *options, *COMPARE)

@@ -13,6 +13,7 @@ from bench.results.result import observed_value
 from bench.stats.assess import failed
 from bench.sweep import Options
 from bench.sweep.lockless import through_a_pause
+from tests.bench.summary.made import unmet
 from tests.experiments import small
 
 
@@ -105,7 +106,7 @@ def test_a_failover_loses_an_update_unless_the_new_primary_waits_or_the_resource
     result = small.run(name)
     df = result.complete().set_index("way")
     assert list(df.index[df["double_holds"] > 0]) == ["lagging", "fenced"]
-    (broken,) = small.script(name).sweep.thresholds[0].broken_by(result)
+    (broken,) = unmet(small.script(name).sweep.thresholds[0], result)
     assert "lagging" in broken
 
 

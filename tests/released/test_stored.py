@@ -136,9 +136,9 @@ def test_a_sweep_keeps_its_bulk_input_and_the_range_of_an_outage() -> None:
     assert (table["unavailable_least_s"] < 0.12).all() and (table["unavailable_most_s"] > 0.12).all()
 
 
-def test_an_old_run_is_a_baseline() -> None:
+def test_an_old_run_opens_as_a_baseline_and_decides_nothing() -> None:
     run = "run raft --duration 0.5 --rate 200 --seed 3 --fault 'crash leader at 200ms for 100ms'"
-    assert "verdicts: no change" in output(f"{run} --baseline c21b84f/sim-run --force --tolerate p99_s=900%", 0, 3)
+    assert "metrics_version" in output(f"{run} --baseline c21b84f/sim-run --force --tolerate p99_s=900%", 3)
 
 
 @pytest.mark.parametrize(

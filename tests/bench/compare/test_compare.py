@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import functools
 from collections.abc import Sequence
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -19,10 +20,12 @@ from bench.compare.words import conclusion, lines
 from bench.errors import UsageError
 from bench.network import Lognormal, Network
 from bench.run import run_trial
-from bench.trial import Bias, ClientOutage, Latency, Recovery, Result, Trial
+from bench.trial import Bias, ClientOutage, Harm, Latency, Recovery, Result, Trial
 from bench.units import nanoseconds
 from bench.workload.spec import Workload
 from tests.bench.sweep import fake
+
+CELL = "raft (simulated)"
 
 # --- statistics -----------------------------------------------------------------------------------------------------
 
@@ -69,7 +72,7 @@ def pool(count: int, delay_ms: float = 5.0) -> tuple[Result, ...]:
 
 
 def side(results: Sequence[Result], name: str = "run") -> Side:
-    return Side(name=name, cells={"raft (simulated)": tuple(results)})
+    return Side(name=name, cells={CELL: tuple(results)})
 
 
 def split(results: Sequence[Result], number: int) -> tuple[Side, Side]:
@@ -203,9 +206,32 @@ def test_a_large_change_that_the_trials_cannot_confirm_says_how_many_would() -> 
     assert compare(with_p99(*(NOISY * 5)[:needed]), with_p99(*(doubled * 5)[:needed]), **GATE).exit_code() == 4
 
 
-def test_noise_beyond_a_tolerance_is_no_regression() -> None:
+def test_a_change_beyond_its_tolerance_that_may_be_noise_is_undecided() -> None:
     found = compare(with_p99(*NOISY), with_p99(0.21, 0.27, 0.30), **GATE)
-    assert found.exit_code() == 0 and "too few trials to rule out a large change in p99" in said(found)
+    assert found.exit_code() == 3 and not found.regressions and found.undecided[0].needed > 3
+    assert compare(with_p99(*NOISY), with_p99(0.21, 0.235, 0.30), **GATE).exit_code() == 0
+
+
+def test_new_harm_is_a_regression_whatever_is_compared_and_so_is_far_more_of_it() -> None:
+    def losing(*counts: int) -> Side:
+        return side([with_p99(0.2, harm={"lost_writes": Harm(each, 500)}).cells[CELL][0] for each in counts])
+
+    none, once, few, many = losing(0, 0, 0, 0, 0), losing(0, 0, 1, 0, 0), losing(5, 6, 5, 4, 5), losing(*range(50, 55))
+    assert compare(none, once).exit_code() == compare(none, once, **GATE).exit_code() == 4
+    assert compare(none, once).verdicts[0].new_harm == ("lost_writes",)
+    assert compare(once, none).exit_code() == compare(few, few).exit_code() == 0
+    assert compare(none, replace(once, allowed=("lost_writes",))).exit_code() == 0
+    (more,) = compare(*(of_results("runs", each.cells[CELL]) for each in (few, many))).regressions
+    assert (more.metric, more.before, more.after) == ("lost_writes", 0.01, 0.104)
+
+
+def test_a_baseline_of_other_rules_decides_nothing_but_a_new_violation() -> None:
+    old = with_p99(*NOISY, metrics_version=4)
+    for p99 in (0.23, 9.0):
+        found = compare(old, with_p99(p99, p99, p99, metrics_version=5))
+        assert (found.exit_code(), found.other_rules, found.changes) == (3, True, ())
+    assert compare(old, with_p99(*NOISY, metrics_version=5, verdict="invalid")).exit_code() == 1
+    assert compare(old, with_p99(9.0, 9.1, 9.2, metrics_version=4)).exit_code() == 4
 
 
 @pytest.mark.parametrize("options", [{}, {"metrics": ["p99_s"], "tolerated": {"p99_s": 50.0}}])

@@ -58,8 +58,8 @@ def test_trials_of_older_rules_are_not_compared_in_silence(result: Result) -> No
     older = stored_by_an_older_release(result)
     assert (older.metrics_version, result.metrics_version) == (1, METRICS_VERSION)
     assert versions_differ([older, older]) == versions_differ([result]) == []
-    (warning,) = versions_differ([older, result])
-    assert warning in compare(Side("a", {"cell": (older,)}), Side("b", {"cell": (result,)})).notes
+    assert len(versions_differ([older, result])) == 1
+    assert compare(Side("a", {"cell": (older,)}), Side("b", {"cell": (result,)})).other_rules
 
 
 def test_the_cause_of_an_older_void_trial_is_known(result: Result) -> None:

@@ -24,6 +24,7 @@ from bench.summary.goals import goal_of
 from bench.summary.thresholds import Threshold
 from bench.summary.varied import READS_AND_WRITES
 from bench.trial import Latency, Result
+from tests.bench.summary.made import unmet
 
 LOAD: dict[str, Any] = {"rate": 100, "arrival": "constant", "duration": 1, "latency": 0.01, "invariants": False}
 WORK_S = 0.001
@@ -124,7 +125,7 @@ def test_goals_thresholds_and_comparisons_take_them(quorums: SweepResult) -> Non
     summary = summarize(quorums)
     one, three = summary.groups
     assert summary.winner is one
-    assert len(Threshold("read_p99_s", at_most=0.03).broken_by(quorums)) == 1
+    assert len(unmet(Threshold("read_p99_s", at_most=0.03), quorums)) == 1
     sides = Side("one", {"cell": one.trials}), Side("three", {"cell": three.trials})
     found = compare(*sides, metrics=["read_p99_s", "write_p99_s", "p95_s"])
     assert [each.metric for each in found.regressions] == ["read_p99_s"]

@@ -34,6 +34,7 @@ from bench.results.store import Description, Row, RunFolder
 from bench.sweep import Options, Sweep, SweepResult, Threshold
 from bench.trial import Result, Trial, promises
 from bench.trial.presets import open_loop
+from tests.bench.summary.made import unmet
 
 from ..histories import MS, S, history, steady
 from ..sweep import fake
@@ -101,11 +102,11 @@ def test_parts_without_the_columns_of_harm_merge_with_new_ones(tmp_path: Path) -
 
 def test_a_harm_is_a_threshold_and_one_that_nobody_measured_does_not_pass(tmp_path: Path) -> None:
     result = mixed(tmp_path)
-    assert Threshold("lost_writes", at_most=0).broken_by(result) == [
-        "nodes 1 (simulated): median lost_writes 16 is above 0",
+    assert unmet(Threshold("lost_writes", at_most=0), result) == [
+        "nodes 1 (simulated): lost_writes is out of bounds in 1 of 2 trials",
         "nodes 3 (simulated): no complete trial measured lost_writes",
     ]
-    assert "no trial measured double_holds" in Threshold("double_holds", at_most=0).broken_by(result)[0]
+    assert "no trial measured double_holds" in unmet(Threshold("double_holds", at_most=0), result)[0]
 
 
 @pytest.mark.parametrize(
@@ -161,13 +162,14 @@ def test_the_page_of_a_check_has_the_harm(tmp_path: Path) -> None:
     assert '"word valid">VALID' in checked.write_page(*given).read_text()
 
 
-def test_a_comparison_shows_harm_and_fails_for_it_only_if_asked(capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_comparison_shows_harm_and_fails_if_it_is_new(capsys: pytest.CaptureFixture[str]) -> None:
     before, after = (of_results("x", [made(3, seed, harm=harm) for seed in range(12)]) for harm in (NONE, LOST))
     found = compare(before, after)
     show(found)
     printed = capsys.readouterr().out
     assert "before  none\n  after   in 12 of 12 trials: 384 of 696 updates lost" in printed
-    assert printed.endswith("NO DIFFERENCE; with harm in 1 cell\n") and found.exit_code() == 0
+    assert printed.endswith("REGRESSION; with harm in 1 cell\n") and found.exit_code() == 4
+    assert compare(after, after).exit_code() == 0
     assert compare(before, after, metrics=["lost_writes"]).exit_code() == 4
     assert compare(before, after, tolerated={"lost_writes": 0.0}).exit_code() == 4
 

@@ -24,7 +24,7 @@ from bench.sweep.progress import Tally
 from bench.trial import Result
 from bench.trial.capacity import CAPACITY
 
-from ..summary.made import by_nodes, cell, swept
+from ..summary.made import by_nodes, cell, swept, unmet
 
 BUILT_IN = (*metrics(), *OPTIONAL, CAPACITY)
 
@@ -58,7 +58,7 @@ def test_a_trial_has_the_value_of_the_script(result: SweepResult) -> None:
 @pytest.mark.parametrize("name", ["throughput_loss", "longest_outage_s", "p99_s", "lost_writes", CAPACITY])
 def test_a_threshold_bounds_the_metric_of_the_script(name: str) -> None:
     result = by_nodes(measuring({name: 7.0}), measuring({name: 3.0}), measuring({name: None}))
-    above, missing = Threshold(name, at_most=5).broken_by(result)
+    above, missing = unmet(Threshold(name, at_most=5), result)
     assert above.endswith(f"median {name} 7 is above 5") and missing.endswith(f"no complete trial measured {name}")
 
 

@@ -11,6 +11,8 @@ import msgspec
 from bench.report.conclusions import answer
 from bench.results.result import SweepResult
 from bench.results.store import Description, Row
+from bench.summary import summarize
+from bench.sweep import Threshold
 from bench.trial import Latency, Result, Trial
 from bench.workload.spec import Workload
 
@@ -54,3 +56,8 @@ def by_nodes(*cells: list[Result], **described: Any) -> SweepResult:
 def told(*cells: list[Result], **described: Any) -> str:
     """The answer to a user who asked for a choice."""
     return answer(by_nodes(*cells, decide=True, **described))
+
+
+def unmet(threshold: Threshold, result: SweepResult) -> list[str]:
+    """Why each cell is not shown to meet a threshold."""
+    return [each.text for each in threshold.unmet_in(summarize(result))]

@@ -14,7 +14,7 @@ from bench.report.first_screen import opening
 from bench.sweep import Options, Sweep, Threshold, execute, summarize
 from bench.trial import ClientOutage, Harm, Trial
 
-from .made import CLOSED, OPEN, by_nodes, cell, swept, told
+from .made import CLOSED, OPEN, by_nodes, cell, swept, told, unmet
 
 STALE, FRESH = {"stale_reads": Harm(3, 100)}, {"stale_reads": Harm(0, 100)}
 DEPOSED = {"needless_elections": 1.0}
@@ -115,7 +115,7 @@ def test_keys_that_are_away_are_an_outage() -> None:
 def test_a_latency_that_omits_a_stall_or_a_backlog_meets_no_bound(trials: list) -> None:
     result = by_nodes(trials, want="p99 <= 50ms")
     assert not summarize(result).goal_met
-    assert "meets no bound" in Threshold("p99_s", at_most=0.05).broken_by(result)[0]
+    assert "meets no bound" in unmet(Threshold("p99_s", at_most=0.05), result)[0]
     assert summarize(by_nodes(cell(1.7), want="p99 <= 50ms")).goal_met
 
 
@@ -243,7 +243,7 @@ def test_a_closed_loop_meets_a_bound_that_its_outage_meets_too() -> None:
     stalled = cell(0.3, spec=CLOSED)
     assert summarize(by_nodes(stalled, want="p99 <= 500ms")).goal_met
     assert not summarize(by_nodes(stalled, want="p99 <= 200ms")).goal_met
-    assert Threshold("p99_s", at_most=0.5).broken_by(by_nodes(stalled)) == []
+    assert unmet(Threshold("p99_s", at_most=0.5), by_nodes(stalled)) == []
 
 
 def test_one_setting_gets_its_result() -> None:

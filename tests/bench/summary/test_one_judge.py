@@ -1,4 +1,4 @@
-"""The same trials and goal get the same judgement from a sweep, a study, a threshold and a script's helper."""
+"""The same trials get the same winner from a sweep, a study and a script's helper."""
 
 from __future__ import annotations
 
@@ -8,14 +8,13 @@ import pytest
 from bench.report.conclusions import ranking
 from bench.results.result import SweepResult
 from bench.summary import summarize
-from bench.sweep import Threshold
 from bench.sweep.findings import contenders, leaders
 from bench.trial import Harm
 from bench.tune import Study, Whole, advice, goals, metrics
 from bench.tune.confirming import Again, Contest
 from bench.tune.log import Measurement
 
-from .made import CLOSED, OPEN, by_nodes, cell
+from .made import by_nodes, cell
 from .test_differences import cut_off
 
 SEEDS = pytest.mark.parametrize("seeds", [30, pytest.param(600, marks=pytest.mark.long)])
@@ -30,23 +29,6 @@ def as_study(result: SweepResult) -> Contest:
         found = (Measurement(key="", point=group.point, seed=each.seed, result=each) for each in group.trials)
         rows.append(Again(group.name, None, dict(group.point), tuple(found)))
     return Contest(rows, goals.wished(study, result.description.want, None))
-
-
-@SEEDS
-def test_all_judge_a_bound_alike(seeds: int) -> None:
-    seen = set()
-    for seed in range(seeds):
-        rng = np.random.default_rng(seed)
-        spec, column = [OPEN, CLOSED][rng.integers(2)], str(rng.choice(["p99_s", "unavailable_s"]))
-        limit = float(rng.choice([0.015, 0.1, 0.5]))
-        # A study counts the trials that miss a bound, which is the median's verdict for an odd number of them.
-        drawn = rng.choice([0, 0.05, 0.3, 1], size=(rng.choice([1, 3, 5]), 2)).tolist()
-        trials = [each for outage, p99 in drawn for each in cell(outage, p99 + 0.01, spec=spec, n=1)]
-        result = by_nodes(trials, want=f"{column} <= {limit}s")
-        seen.add(met := summarize(result).goal_met)
-        assert met == (not Threshold(column, at_most=limit).broken_by(result)), seed
-        assert met == bool(as_study(result).feasible), seed
-    assert seen == {True, False}
 
 
 @SEEDS

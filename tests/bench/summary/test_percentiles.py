@@ -14,12 +14,13 @@ from bench.metrics.latency import quantiles
 from bench.report.conclusions import answer
 from bench.report.numbers import lower_bounds_text
 from bench.summary import measure, summarize
+from bench.summary.judging import Outcome
 from bench.sweep import Threshold
 from bench.trial import Result
 from bench.tune import advice
 
 from ..sweep import fake
-from .made import CLOSED, OPEN, by_nodes, told
+from .made import CLOSED, OPEN, by_nodes, told, unmet
 from .test_one_judge import as_study
 
 P99 = measure("p99_s")
@@ -58,18 +59,18 @@ def test_all_judges_see_the_tail_that_the_median_trial_lacks() -> None:
     trials = [trial([10] * 20)] * 6 + [trial([10] * 19 + [62])] * 4  # 2% of the requests are slow
     result = by_nodes(trials, want="p99 <= 45ms")
     assert not summarize(result).goal_met and not as_study(result).feasible
-    assert "pooled p99_s 0.062 is above 0.045" in Threshold("p99_s", at_most=0.045).broken_by(result)[0]
+    assert "pooled p99_s 0.062 is above 0.045" in unmet(Threshold("p99_s", at_most=0.045), result)[0]
     assert "62.0 ms" in answer(result) and "all trials together" in answer(result)
     assert P99.of(trials).value == pytest.approx(0.01)  # as rankings and comparisons read it
 
 
-def test_five_writes_per_trial_certify_no_p99_and_fail_no_gate() -> None:
+def test_five_writes_per_trial_neither_certify_nor_refute_a_p99() -> None:
     result = by_nodes([trial([1] * 200, [10] * 5)] * 3, want="write_p99 <= 45ms")
     assert "a write p99 needs 100 requests, and all trials together have 15" in answer(result)
     assert "is met" not in answer(result)
     gate = Threshold("write_p99_s", at_most=0.045)
-    assert summarize(result).goal_met and as_study(result).feasible and not gate.broken_by(result)
-    assert "cannot tell" in gate.left_open_by(result)[0]
+    assert summarize(result).outcome == Outcome.OPEN and as_study(result).feasible
+    assert [each.outcome for each in gate.unmet_in(summarize(result))] == [Outcome.OPEN]
 
 
 def test_a_study_does_not_promise_that_one_more_seed_settles_a_percentile_of_too_few() -> None:
@@ -80,10 +81,10 @@ def test_a_study_does_not_promise_that_one_more_seed_settles_a_percentile_of_too
     assert "can settle it" in said(100) and "can settle it" not in said(5)
 
 
-@pytest.mark.parametrize(("slow", "passes"), [(1, True), (3, False)])
-def test_one_slow_request_of_too_few_does_not_show_that_a_bound_is_broken(slow: int, passes: bool) -> None:
+@pytest.mark.parametrize(("slow", "outcome"), [(1, Outcome.OPEN), (3, Outcome.MISSED)])
+def test_one_slow_request_of_too_few_does_not_show_that_a_bound_is_broken(slow: int, outcome: Outcome) -> None:
     trials = [trial([10] * 40)] * (10 - slow) + [trial([10] * 39 + [107])] * slow
-    assert summarize(by_nodes(trials, want="p99.9 <= 80ms")).goal_met == passes
+    assert summarize(by_nodes(trials, want="p99.9 <= 80ms")).outcome == outcome
 
 
 def test_more_trials_fill_a_pool_so_a_race_goes_on() -> None:

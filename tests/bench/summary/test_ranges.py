@@ -1,4 +1,4 @@
-"""No answer concludes from what lies inside the range of a reading, and gates still follow one value."""
+"""No answer concludes from what lies inside the range of a reading."""
 
 from __future__ import annotations
 
@@ -17,13 +17,13 @@ from bench.stats.sample import Sample
 from bench.summary import Estimate, measure, summarize
 from bench.summary.bounds import Limits
 from bench.summary.metrics import LONGEST_OUTAGE, OUTAGE, Reading
-from bench.summary.unresolved import Remedy, open_bound
+from bench.summary.unresolved import open_bound
 from bench.sweep import Threshold
 from bench.trial import ClientOutage, Harm, Latency, Result, Trial
 from bench.tune import feasibility
 from bench.workload.spec import Workload
 
-from .made import by_nodes, cell, swept, told
+from .made import by_nodes, cell, swept, told, unmet
 from .test_one_judge import as_study
 
 WANT = "outage <= 250ms, then p99"
@@ -37,7 +37,7 @@ def undetected(p99: float = 0.01, **more: Any) -> list[Result]:
 @pytest.mark.parametrize(
     ("limit", "met", "inside"), [(0.09, False, False), (0.1, False, True), (0.16, True, True), (0.2, True, False)]
 )
-def test_a_gate_follows_the_estimate_of_a_range(limit: float, met: bool, inside: bool) -> None:
+def test_a_limit_may_lie_inside_a_range_whose_estimate_meets_it(limit: float, met: bool, inside: bool) -> None:
     reading, limits = Reading(0.15, 0.1, 0.2), Limits(limit)
     assert (limits.met([reading]), limits.inside(reading)) == (met, inside)
 
@@ -78,14 +78,14 @@ def test_a_race_stops_only_if_both_ends_of_a_range_are_shown_to_stay(
     assert open_bound(measure(OUTAGE), Limits(0.25), trials).blind == blind
 
 
-def test_no_rate_is_suggested_for_the_ordinary_wait_of_a_slow_system() -> None:
+def test_the_ordinary_wait_of_a_slow_system_is_no_outage_unless_the_trial_was_stored_with_it() -> None:
     slow = {
         "served_s": Latency(p50=0.16, p90=0.16),
         "write_outage": ClientOutage(length_s=0.16, at_s=0.0, client="c1", least_s=0.0),
+        "unavailable_range_s": (0.0, 0.05),
     }
-    trials = cell(0, unavailable_range_s=(0.0, 0.05), **slow)
-    assert open_bound(measure(LONGEST_OUTAGE), Limits(0.03), trials).remedy == Remedy()
-    assert open_bound(measure(OUTAGE), Limits(0.03), trials).remedy.rate > 100
+    stored, new = (cell(0, n=1, metrics_version=version, **slow)[0] for version in (4, 5))
+    assert [measure(LONGEST_OUTAGE).read(each).worst for each in (stored, new)] == [0.16, 0.05]
 
 
 def test_an_open_goal_is_called_neither_met_nor_missed() -> None:
@@ -105,9 +105,9 @@ def test_an_outage_that_had_not_ended_breaks_only_a_bound_that_it_passed() -> No
 
 def test_a_threshold_of_zero_means_that_no_outage_was_detected() -> None:
     none, result = Threshold(OUTAGE, at_most=0), by_nodes(undetected())
-    assert none.broken_by(result) == none.left_open_by(result) == []
-    assert none.broken_by(by_nodes(cell(0.05)))
-    assert "cannot tell" in Threshold(OUTAGE, at_most=0.25).broken_by(result)[0]
+    assert unmet(none, result) == []
+    assert unmet(none, by_nodes(cell(0.05)))
+    assert "cannot tell" in unmet(Threshold(OUTAGE, at_most=0.25), result)[0]
 
 
 def test_a_rival_inside_a_wide_range_is_named() -> None:

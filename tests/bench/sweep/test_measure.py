@@ -16,6 +16,7 @@ from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
 from bench.trial.sessions import scripted
 from bench.workload.spec import Workload
+from tests.bench.summary.made import unmet
 
 
 def trial(nodes: int) -> Trial:
@@ -48,7 +49,7 @@ def test_what_a_script_measures_is_a_column_a_metric_and_a_threshold(tmp_path: P
     frame = result.frame()
     assert (frame["reads"] > 5).all()
     assert "never" not in frame
-    assert sweep.thresholds[0].broken_by(result)
+    assert unmet(sweep.thresholds[0], result)
     again = sweep.run(Options(out=tmp_path / "run", seeds=2, jobs=1, plain=True))
     assert again.frame()["reads"].tolist() == frame["reads"].tolist()
     assert ">reads<" in render(result, tmp_path / "report.html", conclusion=conclude(result)).read_text()

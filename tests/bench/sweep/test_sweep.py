@@ -350,10 +350,9 @@ def test_a_system_that_did_not_serve_again_keeps_no_bound_and_is_told_of(
 
     monkeypatch.setattr(fake, "run_trial", silent)
     bound = [Threshold("unavailable_s", at_most=0.15)]
-    assert sweep(thresholds=bound).main(["--out", str(tmp_path / "a"), "--jobs", "1", "--plain"]) == EXIT_THRESHOLD
+    assert sweep(thresholds=bound).main(["--out", str(tmp_path / "a"), "--jobs", "1", "--plain"]) == 3
     printed = capsys.readouterr().out
-    told = "nodes 2 (simulated), of 3 trials 2 had not recovered when the load ended"
-    assert f"threshold: {told}: median unavailable_s inf is above 0.15" in printed
+    assert "threshold: nodes 2 (simulated): these trials cannot tell" in printed
     assert "a lasting outage only with nodes 2 (in 2 of 3 trials)" in printed
     assert "nodes 1 (sim" not in printed
 

@@ -1,7 +1,7 @@
 """Gates on the script's own metrics, under names that later releases gave to built-in columns."""
 
 import bench
-from bench.sweep import Sweep, Threshold
+from bench.sweep import Sweep, Threshold, summarize
 
 NAMES = ("throughput_loss", "longest_outage_s", "back_to_normal_s", "during_p50_s", "capacity_ops_s", "mean_s")
 
@@ -28,6 +28,6 @@ if __name__ == "__main__":
     result = bench.run_sweep(__file__, jobs=1, live=0, out="own")
     for threshold in sweep.thresholds:
         assert list(bench.load("own")[threshold.metric]) == [300]
-        (broken,) = threshold.broken_by(result)
-        assert f"median {threshold.metric} 300 is above 250" in broken, broken
-        assert not Threshold(threshold.metric, at_least=250).broken_by(result)
+        (broken,) = threshold.unmet_in(summarize(result))
+        assert f"median {threshold.metric} 300 is above 250" in broken.text, broken
+        assert not Threshold(threshold.metric, at_least=250).unmet_in(summarize(result))
