@@ -17,6 +17,8 @@ LEVELS = (1.01, 1.25, 2, 4, 16)
 """The multiples of the normal latency at which that is tested, because a fault may affect only the tail."""
 EVIDENCE = 8
 """The logarithm of the likelihood ratio from which a difference is clear. It equals four standard deviations."""
+BEYOND_CALM = 3
+"""An ordinary queue seldom makes requests so many times slower than the slowest of the calm, so each one counts."""
 MISSED = 3
 """Trouble is over once so many slow requests should have followed, and none did. Chance does that in 5% of cases."""
 
@@ -43,8 +45,12 @@ def back_to_normal(requests: Requests, faults: Periods, outages: Periods) -> tup
     # Trouble tends to begin when a fault begins or ends.
     edges = [0, *np.searchsorted(due + on_its_way, np.ravel(faults[-2:])).tolist()]
     back = max([first, *(end for _, end in outages)])
-    for level in LEVELS:
-        slow = _Slow(slowness[calm] / level, slowness[rows] / level, int(np.searchsorted(due, faults[-1][1])))
+    under_faults = int(np.searchsorted(due, faults[-1][1]))
+    together = _slow_together(slowness[requests.in_order[calm[requests.in_order]]])
+    unheard_of = BEYOND_CALM * float(slowness[calm & requests.served].max(initial=1)) / TOLERANCE
+    for level in (*LEVELS, unheard_of):
+        as_one = together if level < unheard_of else 1.0
+        slow = _Slow(slowness[calm] / level, slowness[rows] / level, under_faults, as_one)
         count, share = max(slow.episode(edge) for edge in set(edges))
         while count and (further := slow.episode(count))[0]:
             count, share = further
@@ -77,15 +83,31 @@ def _calm(requests: Requests, first: int) -> Rows:
     return calm
 
 
+def _slow_together(calm: NDArray[np.float64]) -> float:
+    """How many successive requests count as one observation, from their slowness in the calm, in order.
+
+    In a queue, one slow request makes the next ones slow. With a correlation r between neighbours, a count varies
+    (1 + r) / (1 - r) times as much as one of independent requests.
+    """
+    excess = np.log(np.clip(calm, TOLERANCE, TOLERANCE * LEVELS[-1]))
+    excess -= excess.mean()
+    correlation = max(0.0, float(excess[1:] @ excess[:-1]) / (float(excess @ excess) + 1e-9))
+    return (1 + correlation) / (1 - correlation)
+
+
 class _Slow:
     """The requests that exceeded a latency by more than the tolerance.
 
     Args:
         calm, later: the latencies before and from the first fault, as multiples of that latency.
         under_faults: how many of ``later`` were due before the last fault ended.
+        together: how many requests count as one observation.
     """
 
-    def __init__(self, calm: NDArray[np.float64], later: NDArray[np.float64], under_faults: int) -> None:
+    def __init__(
+        self, calm: NDArray[np.float64], later: NDArray[np.float64], under_faults: int, together: float
+    ) -> None:
+        self._together = together
         slow = np.flatnonzero(later > TOLERANCE)
         # What is slow again after the faults have ended and service has recovered is not their doing.
         unrelated = slow - np.maximum(under_faults, np.append(0, slow)[:-1]) > FEWEST
@@ -99,7 +121,7 @@ class _Slow:
         count, others, others_slow = self._places[own] + 1 - start, self._others[own], self._others_slow[own]
         slow = np.arange(1, len(count) + 1)
         evidence = clearly_more(slow, count, others_slow, others)
-        if not evidence.any():
+        if evidence.max(initial=0) <= EVIDENCE * self._together:
             return 0, 0.0
         best = evidence.argmax()
         return start + int(count[best]), float(slow[best] / count[best])

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from bisect import bisect_right
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
@@ -270,8 +271,9 @@ def recoveries(
     waits = None
     if responses is not None:
         waits = Waits.of(history, np.arange(len(history)), warmup, end, idle_periods(history, ordered))
-    for place, fault in enumerate(ordered):
-        limit = min([end, *(other.start for other in ordered[place + 1 :] if other.start > fault.start)])
+    starts = [*(fault.start for fault in ordered), NEVER]
+    for fault in ordered:
+        limit = min(end, starts[bisect_right(starts, fault.start)])
         begins = max((each.at for each in silencings(fault, lives)), default=fault.start)
         if waits is not None and (late := waits.late_outage(fault, limit)) is not None:
             begins = max(begins, int(waits.starts[late]))

@@ -19,6 +19,8 @@ from .waits import BRIEF, BY_CHANCE, TAIL, idle_periods
 
 COMMON = 10
 """A wait is common if one in so many gaps has one like it. Repeated outages are rarer than that."""
+SPREAD = 0.95
+"""The quantile of the lags that is ordinary. A distant client of a closed loop sends only a few of the requests."""
 ABOUT_AS_SLOW = 0.75
 """A request that is delayed by this share of a wait is about as slow. The rest allows for jitter."""
 UNASKED_GAPS = 3
@@ -60,7 +62,8 @@ class Silences:
         self._first = np.searchsorted(self._due, latest_served, "right")
         self._overdue = self._expected[self._first]
 
-        self.ordinary = np.maximum(self._tail(), np.append(requests.quickest[rows], 0)[self._first])
+        quickest = np.append(requests.quickest[rows], 0)[self._first]
+        self.ordinary = np.maximum(max(self._tail(), self._spread()), quickest)
         self.waiting, self._waited_until = self._clearly_overdue()
         self.waits = self._between(self._overdue, np.minimum(self._waited_until, requests.end))
         self.unusual: Rows = self.waits > self.ordinary
@@ -80,6 +83,20 @@ class Silences:
         rank = math.isqrt(len(waits))
         rare, common = np.append(waits, 0)[[rank, max(rank, len(waits) // COMMON)]]
         return int(min(TAIL * rare, max(BRIEF, TAIL * common)))
+
+    def _spread(self) -> int:
+        """By how much a closed loop's slow requests commonly lag behind the others, as those of a distant client do.
+
+        One waiting request is enough for an outage there, and the median of all clients is too low for such a client.
+        The lag is the time for which a request stays open after a later one was served, so an outage adds nothing to
+        it. A lag of many normal latencies comes from a timer, not from distance.
+        """
+        requests = self._requests
+        served = requests.served[self._rows] & (self._due < requests.end)
+        if not requests.loops or not served.any():
+            return 0
+        lags = np.maximum(0, self._ended - self._answered_from[1:])[served]
+        return int(min(np.quantile(lags, SPREAD), TAIL * requests.normal.max()))
 
     def _clearly_overdue(self) -> tuple[Times, Times]:
         """How many requests were overdue by half of the ordinary wait, and when the last of them ended."""

@@ -107,3 +107,25 @@ def test_a_queue_that_grows_behind_a_saturated_lock_is_overload_before_any_timeo
 def test_a_client_that_others_beat_to_a_lock_has_no_outage() -> None:
     result, _ = run("setnx", clients=8, keys=1, latency="2ms", duration=1)
     assert result.write_outage.length_s > 0.5 and not detected(result, LONGEST_OUTAGE)
+
+
+@pytest.mark.parametrize(("fault", "outage"), [([], False), ("pause leader at 5s for 400ms", True)])
+def test_the_ordinary_request_of_a_distant_client_is_no_outage(fault: Any, outage: bool) -> None:
+    """The clients' median latencies range from 150 to 440 ms, and without a fault they once leave a gap of 143 ms."""
+    param = {"election_timeout_s": "1s..2s", "retry_s": "2s"}
+    result, _ = run("raft", nodes=5, clients=5, network="ec2-2013", duration=10, param=param, seed=5, fault=fault)
+    assert detected(result, LONGEST_OUTAGE) == outage
+
+
+@pytest.mark.parametrize(("delay", "least", "most"), [("1us", 0, 1), ("15ms", 9, 10)])
+def test_the_busy_periods_of_a_queue_are_no_recovery_but_a_slower_link_is(delay: str, least: int, most: int) -> None:
+    """The server is busy 60% of the time, so slow requests come in runs. A link that is 15 ms slower adds 30 ms."""
+    options = {"nodes": 1, "param": {"work_s": 0.005}, "rate": 120, "latency": "1ms", "duration": 3}
+    trials = [run("ring", fault=f"slow-link n1 by {delay} at 1s for 1s", seed=at, **options)[0] for at in range(10)]
+    assert least <= sum(detected(each, BACK_TO_NORMAL) for each in trials) <= most
+
+
+def test_a_disk_that_is_no_slower_costs_a_busy_lock_nothing() -> None:
+    options = {"keys": 1, "rate": 60, "latency": "1ms", "duration": 2, "seed": 1}
+    row = flat(run("etcdlock", fault="slow-disk n3 by 0ms at 700ms for 600ms", **options)[0])
+    assert [row[name] for name in (LONGEST_OUTAGE, BACK_TO_NORMAL, "throughput_loss")] == [0, 0, 0]
