@@ -13,6 +13,7 @@ from protocols.parameters import PER_TRIAL
 
 from ..errors import UsageError
 from ..history.readers.text import json_text
+from ..metrics.catalog import STALENESS
 from ..results.grid import describe
 from ..results.mirror import fetched
 from ..results.result import SweepResult
@@ -119,14 +120,16 @@ def of_sweep(sweep: SweepResult) -> Side:
     judged, sittings = sweep.judged, sweep.description.sittings
     points = [dict(point) for point in judged.description.points]
     summary = summarize(sweep)
+    allowed = summary.goal.allowed
+    accepted = (*allowed, *[STALENESS] * ("stale_reads" in allowed))
     side = Side(
         name=sweep.folder.name,
         cells=_by_cell((row.point, row.result) for row in judged.rows if row.point in points),
         provenance=sittings[-1] if sittings else {},
         machines=machines_of(sittings),
         ranking=summary.ranking,
-        shown=tuple(each for each in summary.columns if each.built_in not in summary.goal.allowed),
-        allowed=summary.goal.allowed,
+        shown=tuple(each for each in summary.columns if each.built_in not in accepted),
+        allowed=allowed,
     )
     if sweep.description.searches is None:
         return side
