@@ -142,6 +142,11 @@ def _folder(out: Path | None) -> Path:
     from . import store
 
     folder = store.RUNS / f"{datetime.now(UTC):%Y%m%dT%H%M%S}-measure" if out is None else out
+    if (folder / "network.csv").exists() and not any(folder.glob("stalls-*.csv")):  # every measurement writes those
+        raise UsageError(
+            f"{folder} is not the folder of an earlier measurement, and its network.csv could be overwritten: "
+            "give another folder with --out"
+        )
     try:
         folder.mkdir(parents=True, exist_ok=True)
     except OSError as error:

@@ -162,3 +162,13 @@ def test_a_measurement_that_fails_leaves_no_folder(tmp_path):
         done = CliRunner().invoke(main, ["measure", *words, "--out", str(tmp_path / "new")])
     assert done.exit_code == 2 and "cannot listen" in done.stderr
     assert list(tmp_path.iterdir()) == []
+
+
+def test_a_table_of_the_users_is_not_overwritten(tmp_path):
+    from click.testing import CliRunner
+
+    from bench.cli import main
+
+    (tmp_path / "network.csv").write_text("mine")
+    assert CliRunner().invoke(main, ["measure", "--duration", "1", "--out", str(tmp_path)]).exit_code == 2
+    assert {file.name: file.read_text() for file in tmp_path.iterdir()} == {"network.csv": "mine"}
