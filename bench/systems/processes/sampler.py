@@ -7,7 +7,7 @@ from collections.abc import Callable, Mapping
 from random import Random
 from threading import Event, Thread
 
-from .sockets import descendants, local_connections, opened_by, ports_listening
+from .sockets import connections, descendants, opened_by
 
 CPU_SHARE = 0.02
 """The share of a core that the samples take. The load and the proxy may run in the same process."""
@@ -16,21 +16,19 @@ LEAST_PAUSE_S, LONGEST_PAUSE_S = 0.005, 0.25
 
 
 class Sampler:
-    """A thread that notes which member has connected to a port at which another listens.
+    """A thread that notes which members hold the two ends of one connection.
 
     Closed connections would be easier to find, as the kernel lists them for a minute. But it no longer knows their
     process, so they may be those of a client.
 
     Attributes:
-        found: who connected, and to whom.
+        found: those pairs of members.
     """
 
     def __init__(self, pids: Callable[[], Mapping[str, int]]) -> None:
-        """Start it. ``pids`` returns the processes of the members that are running, all of which listen by now."""
+        """Start it. ``pids`` returns the processes of the members that are running."""
         self.found: frozenset[tuple[str, str]] = frozenset()
         self._pids = pids
-        owners = owners_of_sockets(pids())
-        self._members = {port: owners[name] for name, port in ports_listening().items() if name in owners}
         self._known: set[str] = set()
         self._stopped = Event()
         self._thread = Thread(target=self._run, name="sampler of connections", daemon=True)
@@ -49,16 +47,18 @@ class Sampler:
             pause_s = min(max(LEAST_PAUSE_S, (time.thread_time() - began) / CPU_SHARE), LONGEST_PAUSE_S)
 
     def _sample(self) -> None:
-        targets = {name: self._members[port] for name, port in local_connections().items() if port in self._members}
-        new, self._known = targets.keys() - self._known, set(targets)
-        if new:
-            owners = owners_of_sockets(self._pids())
-            self.found |= {(owners[name], targets[name]) for name in new if name in owners}
+        owners = owners_of_sockets(self._pids())
+        if owners.keys() - self._known:  # the kernel's table takes far longer to read
+            self.found |= connected(owners)
+        self._known = set(owners)
 
 
 def owners_of_sockets(pids: Mapping[str, int]) -> dict[str, str]:
-    """The member of each socket and file that these processes, or those below them, have open."""
-    owners = {name: member for member, pid in pids.items() for name in opened_by(pid)}
-    for member, pid in pids.items():  # only now, as it is slower, and a short connection would be gone
-        owners |= {name: member for child in descendants(pid) for name in opened_by(child)}
-    return owners
+    """The member of each socket that these processes, or those below them, have open."""
+    processes = [(pid, member) for member, top in pids.items() for pid in (top, *descendants(top))]
+    return {name: member for pid, member in processes for name in opened_by(pid) if name.startswith("socket:")}
+
+
+def connected(owners: Mapping[str, str]) -> set[tuple[str, str]]:
+    """The pairs of members that own the two ends of one TCP connection."""
+    return {(owners[one], owners[other]) for one, other in connections() if one in owners and other in owners}

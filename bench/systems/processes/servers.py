@@ -38,8 +38,8 @@ from .excerpt import excerpt
 from .ports import LOOPBACK as LOOPBACK
 from .ports import free_ports as free_ports
 from .ports import reserve_ports
-from .sampler import Sampler, owners_of_sockets
-from .sockets import connections, owner_of
+from .sampler import Sampler, connected, owners_of_sockets
+from .sockets import owner_of
 from .syncs import Seen, Syncs
 
 T = TypeVar("T")
@@ -321,9 +321,7 @@ class Servers:
 
     def connected(self) -> set[tuple[str, str]]:
         """The pairs of members that hold the two ends of one TCP connection, or did so in a sample."""
-        owners = owners_of_sockets(self._pids())
-        now = {(owners[one], owners[other]) for one, other in connections() if one in owners and other in owners}
-        return now | (self._sampler.found if self._sampler else set())
+        return connected(owners_of_sockets(self._pids())) | (self._sampler.found if self._sampler else set())
 
     def alive(self, name: str) -> bool:
         """Whether a member's process exists, stopped or not."""

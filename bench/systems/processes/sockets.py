@@ -15,14 +15,16 @@ TABLES = ("/proc/net/tcp", "/proc/net/tcp6")
 """Java connects to IPv4 addresses from IPv6 sockets."""
 FAMILIES = socket.AF_INET, socket.AF_INET6
 ESTABLISHED, LISTEN = " 01 ", " 0A "
-IPV4_END = len("0100007F:1F90")
-"""The length of an IPv4 address with its port in those tables. Its IPv6 form ends in the same characters."""
 NETLINK_SOCK_DIAG, SOCK_DIAG_BY_FAMILY, REQUEST_DUMP = 4, 20, 0x301
 DONE = 3
 BUT_TIME_WAIT = 0xFFF & ~(1 << 6)
 HEADER = struct.Struct("=IHHII")
-PORT_AT, INODE_AT = HEADER.size + 4, HEADER.size + 68
+MESSAGES = {socket.AF_INET: struct.Struct("!4xHH4s12x4s12x"), socket.AF_INET6: struct.Struct("!4xHH12x4s12x4s")}
+INODE_AT = HEADER.size + 68
 """The messages of sock_diag(7): ``nlmsghdr``, then ``inet_diag_req_v2`` or ``inet_diag_msg``."""
+
+End = tuple[bytes, int]
+"""The last four bytes of an address, which an IPv4 address shares with its IPv6 form, and a port."""
 
 
 def owner_of(port: int, pids: Mapping[str, int]) -> str:
@@ -47,30 +49,30 @@ def _all_descendants(pid: int) -> list[int]:
 
 def listening() -> set[int]:
     """The TCP ports at which anything listens."""
-    return set(ports_listening().values())
+    return {port for (_, port), _, _ in _in_state(LISTEN)}
 
 
-def ports_listening() -> dict[str, int]:
-    """The port of each listening socket, by its name in ``/proc/PID/fd``."""
-    return {f"socket:[{inode}]": port for port, _, inode in _in_state(LISTEN)}
+def connections() -> list[tuple[str, str]]:
+    """The two sockets of each open TCP connection within this machine, in both orders."""
+    ends = {(local, remote): f"socket:[{inode}]" for local, remote, inode in _in_state(ESTABLISHED)}
+    return [(name, ends[remote, local]) for (local, remote), name in ends.items() if (remote, local) in ends]
 
 
-def local_connections() -> dict[str, int]:
-    """The remote port of each socket that is connected to another of this machine, by its name."""
-    ends = {(port, remote): inode for port, remote, inode in _in_state(ESTABLISHED)}
-    return {f"socket:[{inode}]": remote for (port, remote), inode in ends.items() if (remote, port) in ends}
-
-
-def _in_state(state: str) -> list[tuple[int, int, int]]:
-    """The port, remote port and inode of each socket in this state."""
+def _in_state(state: str) -> list[tuple[End, End, int]]:
+    """The local end, the remote end and the inode of each socket in this state."""
     with suppress(OSError):
         return [each for family in FAMILIES for each in _sockets(family, 1 << int(state, 16), 0)]
     found = []
     for table in TABLES:
         with suppress(OSError):
             rows = (line.split() for line in Path(table).read_text().splitlines() if state in line)
-            found += [(int(row[1][-4:], 16), int(row[2][-4:], 16), int(row[9])) for row in rows]
+            found += [(_end(row[1]), _end(row[2]), int(row[9])) for row in rows]
     return found
+
+
+def _end(text: str) -> End:
+    address, _, port = text.partition(":")
+    return bytes.fromhex(address)[-4:], int(port, 16)
 
 
 def sockets_at(port: int) -> set[str]:
@@ -87,8 +89,8 @@ def sockets_at(port: int) -> set[str]:
     return _listed_at(port)
 
 
-def _sockets(family: int, states: int, port: int) -> Iterator[tuple[int, int, int]]:
-    """The port, remote port and inode of each, by sock_diag; port 0 is any.
+def _sockets(family: socket.AddressFamily, states: int, port: int) -> Iterator[tuple[End, End, int]]:
+    """The local end, remote end and inode of each, by sock_diag; port 0 is any.
 
     Raises:
         OSError: the kernel lacks sock_diag.
@@ -104,8 +106,8 @@ def _sockets(family: int, states: int, port: int) -> Iterator[tuple[int, int, in
                     if kind != DONE or any(data[at + HEADER.size : at + HEADER.size + 4]):
                         raise OSError("the kernel does not answer by sock_diag")
                     return
-                local, remote = struct.unpack_from("!HH", data, at + PORT_AT)
-                yield local, remote, struct.unpack_from("=I", data, at + INODE_AT)[0]
+                own_port, other_port, own, other = MESSAGES[family].unpack_from(data, at + HEADER.size)
+                yield (own, own_port), (other, other_port), struct.unpack_from("=I", data, at + INODE_AT)[0]
                 at += (length + 3) & ~3
 
 
@@ -117,17 +119,6 @@ def _listed_at(port: int) -> set[str]:
             if found := {f"socket:[{row[9]}]" for row in rows if row[1].endswith(local) and row[9] != "0"}:
                 return found
     return set()
-
-
-def connections() -> list[tuple[str, str]]:
-    """The two sockets of each open TCP connection within this machine, in both orders."""
-    ends = {}
-    for table in TABLES:
-        with suppress(OSError):
-            rows = (line.split() for line in Path(table).read_text().splitlines() if ESTABLISHED in line)
-            for row in rows:
-                ends[row[1][-IPV4_END:], row[2][-IPV4_END:]] = f"socket:[{row[9]}]"
-    return [(name, ends[remote, local]) for (local, remote), name in ends.items() if (remote, local) in ends]
 
 
 def opened_by(pid: int) -> Iterator[str]:

@@ -22,7 +22,7 @@ from ...runtime.ray.machine.hostclock import monotonic_ns
 from ...runtime.ray.orders import Address
 from ..processes.ports import LOOPBACK, hold_ports
 from ..processes.sockets import listening, owner_of
-from .joining import RETRY_S, Outer, Target
+from .joining import RETRY_S, Outer, Target, nobody
 from .links import Links
 from .peers import CONNECT_S, BaseRelay, Plan
 from .pulse import PERIOD
@@ -116,7 +116,7 @@ class ConnectionRelay(BaseRelay):
             # Nobody waits for a mirror. The end of the relay ends the trial without a verdict on the servers.
             raise SystemExit(f"the proxy cannot listen at {where[0]}:{where[1]}: {error.strerror}") from None
         server.setblocking(False)
-        target = replace(target, owner=self._owner)
+        target = replace(target, owner=self._owner if self._plan.here else nobody)
         protocol = Outer if target.member in self._plan.here else partial(_Leaving, relay=self)
         # Unlike asyncio's own servers, this one opens and closes at once, in the order of the other relay's news.
         asyncio.get_running_loop().add_reader(server, self._accept, server, partial(protocol, self._links, target))
@@ -153,11 +153,6 @@ class ConnectionRelay(BaseRelay):
     def is_up(self, port: int) -> bool:
         """Whether a member listens at this port, as far as this relay has heard."""
         return port in self._up
-
-    @property
-    def has_members(self) -> bool:
-        """Whether any member runs on this machine."""
-        return bool(self._plan.here)
 
     def leave(self, outer: Side, target: Target, source: str) -> None:
         """Carry a connection from this machine to a member of another."""
@@ -217,13 +212,11 @@ class _Leaving(Outer):
 
     async def join(self) -> None:
         if not self._links.hindered(self._target.member):
+            self._search_soon()
             await self._until_up()
         source = await self._handshake()
         await self._until_up()
         self._relay.leave(self, self._target, source)
-
-    async def _owner(self) -> str:
-        return await super()._owner() if self._relay.has_members else ""
 
     async def _until_up(self) -> None:
         loop = asyncio.get_running_loop()

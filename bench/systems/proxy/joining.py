@@ -43,6 +43,7 @@ class Outer(Side):
         self._spoke = False
         self._port = 0
         self._began = monotonic_ns()
+        self._search: asyncio.Future[str] | None = None
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         """See :class:`asyncio.Protocol`."""
@@ -68,6 +69,7 @@ class Outer(Side):
                 # Members that miss a dead one connect without pause, so they are turned away before the slow search for
                 # their name. Across a cut, however, neither end may learn anything of the other.
                 if not source and not links.hindered(member):
+                    self._search_soon()
                     inner = await self._connect()
                 source = await self._handshake()
                 inner = inner or await self._connect()
@@ -91,9 +93,22 @@ class Outer(Side):
             raise ConnectionAbortedError
         return source
 
+    def _search_soon(self) -> None:
+        """Find the owner while it is still there. A paused member with a full backlog can outlast its patience."""
+        if self._target.owner is not nobody:
+            asyncio.get_running_loop().call_later(RETRY_S, lambda: self.lost or self._searched())
+
+    def _searched(self) -> asyncio.Future[str]:
+        if self._search is None:
+            self._search = asyncio.get_running_loop().run_in_executor(None, self._target.owner, self._port)
+        return self._search
+
     async def _owner(self) -> str:
-        owner = await asyncio.to_thread(self._target.owner, self._port)
-        if not owner and self._spoke and await self._is_closed():
+        if self._target.owner is nobody:
+            return ""
+        waited = self._search is not None  # if it is closed by now, it may be a client that has given up
+        owner = await self._searched()
+        if not owner and not waited and self._spoke and await self._is_closed():
             self._links.note_unnamed(self._target.member)
         return owner
 

@@ -5,10 +5,12 @@ from __future__ import annotations
 import os
 import socket
 import subprocess
+from contextlib import ExitStack
 
 import pytest
 
 from bench.systems.processes import sockets
+from bench.systems.processes.ports import free_ports
 from bench.systems.processes.sockets import descendants
 
 
@@ -38,10 +40,22 @@ def test_a_grandchild_is_a_descendant() -> None:
 
 @pytest.mark.linux
 @pytest.mark.parametrize("sock_diag", [True, False])
-def test_listeners_and_local_connections_are_named(sock_diag: bool, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_connections_to_one_port_of_two_addresses_are_distinguished(
+    sock_diag: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """The proxy of Cassandra listens at each member's own port, on another address of the loopback."""
     if not sock_diag:
         monkeypatch.setattr(sockets, "NETLINK_SOCK_DIAG", 31)  # no such protocol
-    with socket.create_server(("127.0.0.1", 0)) as server, socket.create_connection(server.getsockname()) as client:
-        listener, caller = (f"socket:[{os.fstat(each.fileno()).st_ino}]" for each in (server, client))
-        assert sockets.ports_listening()[listener] == sockets.local_connections()[caller] == server.getsockname()[1]
-        assert caller not in sockets.ports_listening() and listener not in sockets.local_connections()
+    with ExitStack() as stack:
+        port, origin = free_ports(2)
+        wanted = set()
+        for address in ("127.0.0.1", "127.0.0.2"):
+            server = stack.enter_context(socket.create_server((address, port)))
+            client = stack.enter_context(socket.socket())
+            client.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+            client.bind(("127.0.0.1", origin))
+            client.connect((address, port))
+            ends = client, stack.enter_context(server.accept()[0])
+            wanted.add(tuple(f"socket:[{os.fstat(each.fileno()).st_ino}]" for each in ends))
+        assert wanted <= set(sockets.connections())
+        assert {port, origin} & sockets.listening() == {port}

@@ -187,12 +187,37 @@ def test_senders_that_are_gone_before_they_are_named_are_noted(gone: int, noted:
         heard: asyncio.Queue[asyncio.StreamReader] = asyncio.Queue()
         server = await asyncio.start_server(lambda reader, writer: heard.put_nowait(reader), HOST, 0)
         ports = await links.open({"n2": server.sockets[0].getsockname()[1]}, lambda port: "")
+        links.impose({("n1", "n2")})
         for closes in [True] * gone + [False] * 3:
             with socket.create_connection((HOST, ports["n2"])) as sender:
                 sender.sendall(b"news")
                 sender.close() if closes else sender.shutdown(socket.SHUT_WR)
                 assert await (await heard.get()).read() == b"news"
         assert ((UNNAMED, "n2") in links.carried) == noted
+        links.close()
+        server.close()
+        alarm.close()
+
+    uvloop.run(run())
+
+
+def test_a_member_is_named_although_it_gives_up_before_the_other_accepts() -> None:
+    async def run() -> None:
+        alarm = Alarm(loop := asyncio.get_running_loop())
+        links, (port,), named = Links(alarm, Constant(0), 1), free_ports(1), asyncio.Event()
+        heard: asyncio.Queue[asyncio.StreamReader] = asyncio.Queue()
+
+        def owner(port: int) -> str:
+            loop.call_soon_threadsafe(named.set)
+            return "n1"
+
+        ports = await links.open({"n2": port}, owner, patience_s=30)
+        with socket.create_connection((HOST, ports["n2"])) as sender:
+            sender.sendall(b"news")
+            await asyncio.wait_for(named.wait(), 10)
+        server = await asyncio.start_server(lambda reader, writer: heard.put_nowait(reader), HOST, port)
+        assert await (await heard.get()).read() == b"news"
+        assert links.carried == {("n1", "n2")}
         links.close()
         server.close()
         alarm.close()
