@@ -74,6 +74,8 @@ GENERAL: dict[str, dict[str, float]] = {
 }
 """The general set of each runtime, with weights."""
 
+MOST_LOSS = 0.5
+"""The highest loss of a drawn ``lossy-link``."""
 QUICK = 20_000_000
 """ns: the mean of quick restarts, and of the gap between faults that come together."""
 BLINK = 200_000
@@ -181,7 +183,7 @@ def _slow_link(draw: _Draw, at: int) -> AnyFault:
 
 
 def _lossy_link(draw: _Draw, at: int) -> AnyFault:
-    loss, duplication = draw.share(0.05, 0.5), draw.share(0.0, 0.3)
+    loss, duplication = draw.share(0.05, MOST_LOSS), draw.share(0.0, 0.3)
     return LossyLink(at=at, target=draw.some(), loss=loss, duplication=duplication, length=draw.length(at))
 
 

@@ -93,8 +93,13 @@ class Network(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=T
 
 def loses_messages(network: Network) -> bool:
     """Whether any link has a loss, stated or measured."""
+    return highest_loss(network) > 0
+
+
+def highest_loss(network: Network) -> float:
+    """The loss of the link that has most, stated or measured."""
     latencies = [network.latency, network.client_latency, *(network.regions.logged() if network.regions else ())]
-    return network.loss > 0 or any(loss_of(each) for each in latencies if each is not None)
+    return max(network.loss, *(loss_of(each) for each in latencies if each is not None))
 
 
 def latency_between(network: Network, source: int, target: int, to_client: bool) -> Latency:

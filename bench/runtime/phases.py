@@ -19,6 +19,7 @@ from ..network.telling import long_delay
 from ..trial import Trial, claims
 from ..trial.record import QUIET
 from ..trial.remedies import remedy
+from ..trial.repairs import repair_time
 from ..trial.timing import WAITS, Timing, timing_of
 from .readback import Reader, comes_first, read_back
 
@@ -156,9 +157,10 @@ def handler_verdict(crashes: Sequence[str], nodes: int) -> Verdict:
 def last_rest(trial: Trial, lingers_s: float) -> int:
     """Return the nanoseconds for which a run continues without load.
 
-    The time is longer on a slow network, so that a late message is not mistaken for a lost one.
+    The time is longer on a slow or lossy network, so that a late message is not mistaken for a lost one.
     """
-    return QUIET + max(QUIET, HOPS * (long_delay(trial.network) + trial.distance // 2)) + round(lingers_s * 1e9)
+    hops = HOPS * (long_delay(trial.network) + trial.distance // 2) + repair_time(trial)
+    return QUIET + max(QUIET, hops) + round(lingers_s * 1e9)
 
 
 def retries_rest(trial: Trial, timing: Timing) -> int:

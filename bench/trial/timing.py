@@ -24,6 +24,7 @@ from .durations import Duration, durations, round_trip_s
 from .homes import derived_homes
 from .mutation import brought
 from .params import build_configs, drawn_seeds, largest, own_names
+from .repairs import repair_time
 
 ROUND_TRIPS = 8
 """Round trips that one operation may take; an update under a replicated lock takes about as many."""
@@ -45,7 +46,7 @@ class Timing:
 
     Attributes:
         liveness: allowed for service after the heal.
-        needed: what the parameters, the latency and the load call for; ``liveness`` is shorter only if it was given.
+        needed: what the parameters, the links and the load call for; ``liveness`` is shorter only if it was given.
         wait: the longest timeout or interval that is longer than usual; 0 if there is none.
         server_wait: the same among the parameters of servers, work included.
         timeouts: the clients' timeouts that were derived, in seconds by name.
@@ -91,7 +92,8 @@ def timing_of(trial: Trial, family: Family) -> Timing:
     # Operations from before the heal, and probes that are lost, hold a client up until they time out.
     limits = [each.seconds * each.counted for each in found if each.meaning == "operation"]
     held_up_s = 2 * max(limits) if limits else _backlog_s(trial, found)
-    needed = nanoseconds(rounded_up(WAITS * wait_s + held_up_s + TURNS * _queue_s(trial, found, trip_s)))
+    turn_s = _queue_s(trial, found, trip_s) + repair_time(trial) / 1e9
+    needed = nanoseconds(rounded_up(WAITS * wait_s + held_up_s + TURNS * turn_s))
     liveness = max(trial.liveness, needed) if trial.derives_liveness else trial.liveness
     return Timing(liveness, needed, nanoseconds(wait_s), nanoseconds(server_s), timeouts, params | timeouts)
 

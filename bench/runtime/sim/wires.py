@@ -14,6 +14,7 @@ from protocols.node import Node
 
 from ...network.delivered import Tallies
 from ...network.latency import Constant
+from ...network.ordering import Path
 from ...network.reliable import Stream
 from ...network.replay import Replays
 from ...network.spec import Network, latency_between
@@ -131,8 +132,14 @@ class Wires(Services):
             tally = self.tallies.of(between_servers=between)
             link = source.links[target] = Link(to, latency, network, rng, between, self.watching, replay, tally)
             if link.path is not None:
-                link.stream = Stream(link.path, self.at, partial(self._streamed, to))
+                back = partial(self._path_back, source, to)
+                link.stream = Stream(link.path, back, self.at, partial(self._streamed, to))
         return link
+
+    def _path_back(self, source: Machine, target: Machine) -> Path:
+        path = self.link(target, source.name).path
+        assert path is not None
+        return path
 
     def send_with_care(self, link: Link, source: str, message: Any, leave: int) -> None:
         """A message on any link; the world's loop has a shorter way for those that are ``simple``."""

@@ -38,7 +38,7 @@ class Flow:
         self._unused = True
         self._cut = self._is_cut()
         self._loss = self._link.path.loss
-        self._stream: Stream[int] = Stream(self._link.path, links.at, self._streamed)
+        self._stream = self._new_stream()
 
     def send(self, item: Item) -> None:
         """Send bytes or a signal, which arrive after those sent before."""
@@ -69,10 +69,13 @@ class Flow:
             self._sent = 0
             self._attempt += 1
             self._stream.reset()
-            self._stream = Stream(self._link.path, self.links.at, self._streamed)
+            self._stream = self._new_stream()
         self._go()
         self._throttle()
         self._forget_if_done()
+
+    def _new_stream(self) -> Stream[int]:
+        return Stream(self._link.path, lambda: self.links.link(self.pair[::-1]).path, self.links.at, self._streamed)
 
     def _is_cut(self) -> bool:
         return self._link.path.cut or self.pair in self.links.cut

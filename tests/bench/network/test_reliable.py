@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from functools import partial
-from heapq import heappop, heappush
 from itertools import count
 from pathlib import Path as File
 from random import Random
@@ -12,6 +10,7 @@ from statistics import median
 from typing import Any
 
 import msgspec
+import numpy as np
 import pytest
 
 import bench
@@ -21,31 +20,34 @@ from bench.network.ordering import Path
 from bench.network.reliable import Stream
 from bench.run import run_trial
 from bench.trial import Result
+from bench.trial.repairs import repair_time
 from tests.calibration.systems import SIMULATED
+from tests.calibration.tcp import Clock, Load, modelled
 
 MS = 1_000_000
 
 
-def arrivals_ms(sends_ms: list[int], lost: set[int], cut_ms: int = 10**6) -> list[float | None]:
-    """Of messages over a link of 10 ms, which loses the transmissions with these numbers."""
-    path, transmissions, order = Path(Constant(10 * MS), Random(1), None, Tally()), count(), count()
+def lossy(lost: set[int]) -> Path:
+    """A link of 10 ms that loses the transmissions with these numbers."""
+    path, transmissions = Path(Constant(10 * MS), Random(1), None, Tally()), count()
     path.loss, path.random = 0.5, lambda: float(next(transmissions) not in lost)
-    timers: list[tuple[int, int, Callable[[], None]]] = []
-    arrived: list[float | None] = []
+    return path
 
-    def at(when: int, call: Callable[[], None]) -> None:
-        heappush(timers, (when, next(order), call))
+
+def arrivals_ms(sends_ms: list[int], lost: set[int], cut_ms: int = 10**6, lost_acks: int = 0) -> list[float | None]:
+    """Of messages over such a link. The first ``lost_acks`` acknowledgements are lost, each with its copy."""
+    path, back, clock = lossy(lost), lossy(set(range(2 * lost_acks))), Clock()
+    arrived: list[float | None] = []
 
     def deliver(when: int | None, number: int) -> None:
         assert number == len(arrived)
         arrived.append(when and when / MS)
 
-    stream = Stream(path, at, deliver)
-    at(cut_ms * MS, partial(path.settle, [], 1.0, cut=False))
+    stream = Stream(path, lambda: back, clock.at, deliver)
+    clock.at(cut_ms * MS, partial(path.settle, [], 1.0, cut=False))
     for number, sent in enumerate(sends_ms):
-        at(sent * MS, partial(stream.send, sent * MS, number))
-    while timers:
-        heappop(timers)[2]()
+        clock.at(sent * MS, partial(stream.send, sent * MS, number))
+    clock.run()
     return arrived
 
 
@@ -53,22 +55,43 @@ def arrivals_ms(sends_ms: list[int], lost: set[int], cut_ms: int = 10**6) -> lis
     ("sends", "lost", "arrivals"),
     [
         pytest.param([0], {0}, [230], id="idle: 200 ms and a round trip"),
-        pytest.param([0], {0, 1, 2}, [220 + 440 + 880 + 10], id="the timeout doubles"),
-        pytest.param([0, 8, 40], {0}, [38, 38, 50], id="busy: the next acknowledgement shows the loss"),
+        pytest.param([0], {0, 1, 2, 3}, [220 + 220 + 440 + 880 + 10], id="after the probe, the timeout doubles"),
+        pytest.param([0, 500, 600], {0, 1, 2}, [890, 910, 910], id="nothing else is sent during a timeout"),
+        pytest.param([0, 8, 60], {0}, [38, 38, 70], id="busy: the next acknowledgement shows the loss"),
         pytest.param([0, 1], {0}, [35, 35], id="not within the window for reordering"),
-        pytest.param([0, 1, 2], {2}, [10, 11, 232], id="earlier messages do not help"),
-        pytest.param([0, 8, 40], {0, 2}, [70, 70, 70], id="a lost retransmission is noticed too"),
-        pytest.param([0, 8, 40, 48, 80], {0, 3, 5}, [38, 38, 298, 298, 298], id="but not soon after another loss"),
-        pytest.param([0, 1, 8], {0, 1}, [38, 38, 38], id="two losses are repaired together"),
-        pytest.param([0, 100], {0, 1}, [230, 250], id="a retransmission shows another loss"),
+        pytest.param([0, 1, 2], {2}, [10, 11, 21 + 220 + 10], id="earlier messages do not help"),
+        pytest.param([0, 1], {0, 1}, [73, 73], id="a probe after two round trips and 2 ms shows another loss"),
+        pytest.param([0, 8, 40], {0}, [38, 38, 58], id="a recovery sends one segment for each that arrived"),
+        pytest.param([0, 8, 40], {0, 2}, [258, 258, 278], id="so a lost retransmission may need the timeout"),
+        pytest.param([0, 8, 9], {0, 3}, [258, 258, 258], id="also if nothing is left to follow it"),
+        pytest.param([0, 8, 9, 30], {0, 3}, [60, 60, 60, 60], id="but not if something follows it"),
     ],
 )
 def test_a_loss_becomes_a_delay(sends: list[int], lost: set[int], arrivals: list[int]) -> None:
     assert arrivals_ms(sends, lost) == arrivals
 
 
+def test_lost_acknowledgements_back_off_too() -> None:
+    assert arrivals_ms([0, 500], set(), lost_acks=2) == [10, 510]
+    assert arrivals_ms([0, 500], set(), lost_acks=3) == [10, 220 + 220 + 440 + 20 + 10]
+
+
 def test_a_cut_takes_the_messages_that_wait() -> None:
     assert arrivals_ms([0, 1, 8], {1}, cut_ms=20) == [10, None, None]
+
+
+@pytest.mark.parametrize(
+    ("load", "loss", "tcp_ms"),
+    [
+        (Load(10, 100, 30), 0.01, 53),
+        (Load(10, 100, 30), 0.2, 2764),
+        (Load(10, 100, 30), 0.5, 4956),
+        (Load(1, 200, 15), 0.3, 3435),
+    ],
+)
+def test_the_p99_is_within_a_factor_of_two_of_linux(load: Load, loss: float, tcp_ms: int) -> None:
+    """The times of TCP are those in docs/links.md."""
+    assert tcp_ms / 2 < np.percentile(modelled(load, loss, 3, rounds=2), 99) / MS < tcp_ms * 2
 
 
 def echoes(**options: Any) -> Result:
@@ -123,6 +146,33 @@ def test_raft_stays_correct_under_loss_a_narrow_link_and_repeated_faults() -> No
     options: dict[str, Any] = {"latency": "lognormal(5ms,0.8)", "loss": 0.05, "bandwidth": 1e5, "rate": 50}
     trial = bench.make_trial("raft", reliable=True, duration=3, nemesis="general", **options)
     assert run_trial(trial)[0].verdict == "valid"
+
+
+@pytest.mark.parametrize(
+    ("options", "seconds"),
+    [
+        ({}, 0),
+        ({"loss": 0.2, "reliable": False}, 0),
+        ({"loss": 0.2}, 0.2 * 2**6),  # six losses in a row are rarer than 1 in 10,000
+        ({"loss": 0.9}, 120),
+        ({"fault": "lossy-link n1 by 0.5 at 1s for 3s"}, 6),
+        ({"fault": "lossy-link n1 by 0.02 at 1s for 3s"}, 0.2 * 2**3),
+        ({"fault": "lossy-link n1 by 1 at 1s for 3s"}, 0),
+        ({"nemesis": "general"}, 2 * 4 * 0.4),
+        ({"nemesis": "crash"}, 0),
+    ],
+)
+def test_a_run_allows_for_the_back_off(options: dict[str, Any], seconds: float) -> None:
+    trial = bench.make_trial("raft", **{"reliable": True, "duration": 10} | options)
+    assert repair_time(trial) == pytest.approx(seconds * 1e9)
+
+
+@pytest.mark.parametrize("protocol", ["commit", "crdt"])
+def test_a_back_off_that_outlasts_the_default_deadline_is_no_violation(protocol: str) -> None:
+    options: dict[str, Any] = {"rate": 5, "latency": "5ms", "duration": 16, "reliable": True}
+    trial = bench.make_trial(protocol, fault="lossy-link servers by 0.7 at 1s for 15s", **options)
+    assert run_trial(trial)[0].verdict != "invalid"
+    assert run_trial(msgspec.structs.replace(trial, default_liveness=None))[0].verdict == "invalid"
 
 
 def test_a_network_without_the_option_is_stored_as_before() -> None:

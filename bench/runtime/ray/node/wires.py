@@ -171,7 +171,12 @@ class Wires:
         injector = Injector(latency, trial.network, rng, self._replays.of(latency), tally)
         self._injectors[here, there] = injector
         if self._reliable:
-            self._streams[here, there] = Stream(injector.path, self._alarm.at, self._streamed)
+            self._streams[here, there] = Stream(
+                injector.path,
+                lambda: (self._injectors.get((there, here)) or self._add_injector(there, here)).path,
+                self._alarm.at,
+                self._streamed,
+            )
         injector.once = to_client and is_program(trial.protocol)  # programs rely on that, and TCP would see to it
         injector.settle(self._trouble(source, target))
         return injector

@@ -25,8 +25,8 @@ MACHINES = {"first": ("n1", CLIENTS), "second": ("n2", "n3")}
 NO_DELAY = Constant(0)
 HAND_OUT = """
 import socket, sys
-made = socket.socket(type=int(sys.argv[1]))
-socket.send_fds(socket.socket(fileno=0), [b"."], [made.fileno()])
+made = [socket.socket(type=int(sys.argv[1])) for _ in range(int(sys.argv[2]))]
+socket.send_fds(socket.socket(fileno=0), [b"."], [each.fileno() for each in made])
 """
 SMALL_BUFFERS = """
 import socket
@@ -52,25 +52,38 @@ class PrivateNetwork:
             relay.ask("connect", [each.address for each in self.relays.values()])
             relay.ask("watch")
 
-    def bound(self, name: str, kind: int, port: int = PORT) -> socket.socket:
-        """A socket in a namespace. A child creates it, because this process may not be able to enter."""
+    def _sockets(self, name: str, kind: int, count: int) -> list[socket.socket]:
+        """Sockets in a namespace. A child creates them, because this process may not be able to enter."""
         ours, theirs = socket.socketpair()
         with ours, theirs:
-            command = [*self.entrances[name], sys.executable, "-S", "-c", HAND_OUT, str(int(kind))]
+            command = [*self.entrances[name], sys.executable, "-S", "-c", HAND_OUT, str(int(kind)), str(count)]
             subprocess.run(command, stdin=theirs, check=True)
-            made = self._stack.enter_context(socket.socket(fileno=socket.recv_fds(ours, 1, 1)[1][0]))
+            made = [self._own(socket.socket(fileno=each)) for each in socket.recv_fds(ours, 1, count)[1]]
+        return made
+
+    def _own(self, made: socket.socket) -> socket.socket:
         made.settimeout(WAIT_S)
+        return self._stack.enter_context(made)
+
+    def bound(self, name: str, kind: int, port: int = PORT) -> socket.socket:
+        """A socket at a port of a namespace."""
+        (made,) = self._sockets(name, kind, 1)
         made.bind((ADDRESSES[name], port))
         return made
 
+    def streams(self, source: str, destination: str, count: int) -> list[tuple[socket.socket, socket.socket]]:
+        """The two ends of each of so many TCP connections."""
+        listener = self.bound(destination, socket.SOCK_STREAM, 0)
+        listener.listen()
+        found = []
+        for sender in self._sockets(source, socket.SOCK_STREAM, count):
+            sender.connect(listener.getsockname())
+            found.append((sender, self._own(listener.accept()[0])))
+        return found
+
     def stream(self, source: str, destination: str) -> tuple[socket.socket, socket.socket]:
         """The two ends of a TCP connection."""
-        listener, sender = self.bound(destination, socket.SOCK_STREAM, 0), self.bound(source, socket.SOCK_STREAM, 0)
-        listener.listen()
-        sender.connect(listener.getsockname())
-        receiver = self._stack.enter_context(listener.accept()[0])
-        receiver.settimeout(WAIT_S)
-        return sender, receiver
+        return self.streams(source, destination, 1)[0]
 
     def impose(self, troubles: dict[tuple[str, str], LinkTrouble]) -> None:
         for relay in self.relays.values():

@@ -188,7 +188,7 @@ def test_a_lossy_link_keeps_up_with_many_small_messages() -> None:
 
 
 def test_the_next_bytes_repair_a_loss_without_the_timeout(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("bench.network.reliable.LEAST_TIMEOUT", 100_000 * MS)
+    monkeypatch.setattr("bench.network.congestion.LEAST_TIMEOUT", 100_000 * MS)
 
     async def scene(stage: Stage) -> None:
         await stage.start()

@@ -1,0 +1,97 @@
+"""The congestion window and the timeouts of a TCP sender, with the constants of Linux and CUBIC (RFC 9438).
+
+The window counts segments. It grows as in CUBIC's Reno-friendly region, which is where a lossy link keeps it.
+"""
+
+from __future__ import annotations
+
+from math import ceil, inf, log
+
+LEAST_TIMEOUT, LONGEST_TIMEOUT = 200_000_000, 120_000_000_000
+"""Linux's bounds of the retransmission timeout, in ns. The round trip is added to the first."""
+PROBE_SLACK = 2_000_000
+"""ns that Linux adds to the two round trips after which it sends a probe."""
+INITIAL_WINDOW, LEAST_WINDOW = 10, 2
+DECREASE = 0.7
+"""The share of the window that a loss leaves."""
+INCREASE = 3 * (1 - DECREASE) / (1 + DECREASE)
+"""The segments by which a full window grows in a round trip."""
+RARE = 1e-4
+"""The share of segments that may wait for longer than :func:`longest_back_off`."""
+
+
+def longest_back_off(loss: float) -> int:
+    """The ns within which nearly every segment gets through, if each transmission is lost with this probability."""
+    if not 0 < loss < 1:
+        return 0
+    return min(LEAST_TIMEOUT << min(ceil(log(RARE) / log(loss)), 32), LONGEST_TIMEOUT)
+
+
+class Congestion:
+    """What a sender has learnt about its link. Times are ns.
+
+    Attributes:
+        window: the segments that may be in flight. It has no limit until the first loss.
+        limited: whether the sender has filled the window since it last grew. Only then does it grow.
+        least_round_trip: the shortest one that was measured.
+    """
+
+    __slots__ = ("_deviation", "_round_trip", "_threshold", "_timeouts", "least_round_trip", "limited", "window")
+
+    def __init__(self, round_trip: int) -> None:
+        self.window = inf
+        self.limited = False
+        self.least_round_trip = round_trip
+        self._round_trip = float(round_trip)
+        self._deviation = 0.0
+        self._threshold = 0
+        self._timeouts = 0
+
+    @property
+    def slow_start(self) -> bool:
+        """Whether the window is still growing back after a timeout."""
+        return self.window < self._threshold
+
+    @property
+    def timeout(self) -> int:
+        """The retransmission timeout (RFC 6298)."""
+        return min(int(self._round_trip + max(LEAST_TIMEOUT, 4 * self._deviation)) << self._timeouts, LONGEST_TIMEOUT)
+
+    @property
+    def probe_timeout(self) -> int:
+        """The wait before a tail loss probe, if several segments are in flight (RFC 8985, section 7)."""
+        return min(int(2 * self._round_trip) + PROBE_SLACK, self.timeout)
+
+    def measure(self, round_trip: int) -> None:
+        """Note a round trip, which ends the back-off. Lost acknowledgements lengthen it, and so later timeouts."""
+        self._timeouts = 0
+        self.least_round_trip = min(self.least_round_trip, round_trip)
+        self._deviation += (abs(round_trip - self._round_trip) - self._deviation) / 4
+        self._round_trip += (round_trip - self._round_trip) / 8
+
+    def grow(self, acknowledged: int) -> None:
+        """Widen the window for so many acknowledged segments."""
+        if self.limited:
+            self.limited = False
+            self.window += acknowledged if self.slow_start else acknowledged * INCREASE / self.window
+
+    def shrink(self, in_flight: int) -> None:
+        """Narrow the window after a loss. Before the first, slow start has made it twice what was needed."""
+        before = max(INITIAL_WINDOW, 2 * in_flight) if self.window == inf else int(self.window)
+        self.window = self._threshold = max(LEAST_WINDOW, int(DECREASE * before))
+
+    def pace(self, in_flight: int, acknowledged: int, *, safe: bool) -> None:
+        """Allow one segment for each that has arrived, and one more if that is safe (RFC 6937).
+
+        A sender that has nothing to send forfeits them, so few follow a retransmission that could show its loss.
+        """
+        self.window = min(self._threshold, in_flight + acknowledged + safe)
+
+    def recovered(self) -> None:
+        """Restore the window after the last :meth:`pace`."""
+        self.window = self._threshold
+
+    def back_off(self) -> None:
+        """Allow a single segment after a timeout, and double the next timeout."""
+        self.window = 1
+        self._timeouts += 1
