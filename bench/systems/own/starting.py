@@ -43,11 +43,12 @@ HEAD = 3
 LISTEN = "0A"
 """The state of a listening socket in ``/proc/net/tcp``."""
 VALUE, NEXT_VALUE = (number.to_bytes(8, "big") for number in (41, 42))
+Text = Callable[[], Awaitable[str]]
 
 
 async def member_up(cluster: OwnCluster, member: Member) -> None:
     """Wait until a member's port accepts, and the file's ``ready`` holds."""
-    await _until(cluster, partial(_not_up, cluster, member), [member])
+    await _until(cluster, partial(_not_up, cluster, member), [member], partial(_other_ports, cluster, member))
     if (
         cluster.recipe.in_turn and member.name == cluster.members[0] and not cluster.writers
     ):  # the others can join only a leader
@@ -62,7 +63,8 @@ async def cluster_ready(cluster: OwnCluster) -> None:
         await _until(cluster, step, list(cluster.member.values()))
 
 
-async def _until(cluster: OwnCluster, step: Callable[[], Awaitable[str]], members: list[Member]) -> None:
+async def _until(cluster: OwnCluster, step: Text, members: list[Member], details: Text | None = None) -> None:
+    """Repeat a step until it has no obstacle. ``details`` are too slow for each attempt, and extend only the error."""
     name, within_s = cluster.recipe.name, cluster.recipe.start_s
     deadline = time.monotonic() + within_s
     while True:
@@ -75,6 +77,7 @@ async def _until(cluster: OwnCluster, step: Callable[[], Awaitable[str]], member
         if not obstacle:
             return
         if time.monotonic() > deadline:
+            obstacle += await details() if details else ""
             raise _failure(cluster, members[0], f"{name} is not ready after {within_s:g} s (start_s): {obstacle}")
         await asyncio.sleep(POLL_S)
 
@@ -103,12 +106,18 @@ def _listening(pid: int) -> list[str]:
     return sorted(found)
 
 
+async def _other_ports(cluster: OwnCluster, member: Member) -> str:
+    """Where a member listens if not at its port. On a busy machine, the kernel takes seconds to list the sockets."""
+    if await listens(member):
+        return ""
+    others = await asyncio.to_thread(lambda: member.evaluate(_listening, cluster.servers.pid(member.name)))
+    return f"; it listens at {', '.join(others)}" if others else "; it listens nowhere"
+
+
 async def _not_up(cluster: OwnCluster, member: Member) -> str:
     ready = cluster.recipe.ready
     if not await listens(member):
-        others = await asyncio.to_thread(lambda: member.evaluate(_listening, cluster.servers.pid(member.name)))
-        instead = f"it listens at {', '.join(others)}" if others else "it listens nowhere"
-        return f"{member.name} accepts no connection at member.at(), which is {member.address}:{member.port}; {instead}"
+        return f"{member.name} accepts no connection at member.at(), which is {member.address}:{member.port}"
     if isinstance(ready, re.Pattern):
         if member.name not in (await cluster.watch(ready)).matched:
             return f"the pattern ready='{ready.pattern}' matches no line in the log of {member.name}"

@@ -7,6 +7,7 @@ import pytest
 
 from bench import run_trial
 from bench.errors import UsageError
+from bench.systems.own import starting
 
 from .files import NOT_ADVERTISED, bench, write
 
@@ -32,6 +33,16 @@ def test_reads_stay_at_backups_that_refuse_writes(tmp_path: Path, namespaces: No
 def test_a_write_takes_its_hops(tmp_path: Path, namespaces: None) -> None:
     result = run_trial(write(tmp_path), nodes=2, clients=1, duration=2, latency="10ms", write_share=1).result
     assert (result.latency_s.p50 or 0) >= 0.06  # two of the client, and four to connect to the backup and copy
+
+
+def test_a_restart_does_not_wait_for_a_list_of_sockets(
+    tmp_path: Path, no_namespaces: None, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """On a busy machine that list takes seconds, in which faults would spare a member that already serves."""
+    listed: list[int] = []
+    monkeypatch.setattr(starting, "_listening", listed.append)
+    result = run_trial(write(tmp_path), nodes=1, duration=1, fault="crash n1 at 200ms for 100ms", param=PATIENT).result
+    assert ([fault.targets for fault in result.faults], listed) == ([("n1",)], [])
 
 
 def test_without_namespaces_only_delays_and_cuts_are_refused(tmp_path: Path, no_namespaces: None) -> None:
