@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from math import inf
 from typing import TYPE_CHECKING, Any
 
 from protocols.family import Family
@@ -34,18 +35,24 @@ def toured(options: RunOptions, family: Family, nodes: int, duration: int | None
     Raises:
         UsageError: an option contradicts it.
     """
+    from ..systems.driver.patience import TIMEOUT
     from ..systems.registry import description_of
     from ..systems.tour.planning import plan, refusal
 
     if options.extremes is not None:
         raise UsageError(f"--extremes applies only to simulated protocols, not to {options.protocol}")
     system = description_of(options.protocol)
-    settings = build_configs(family, parse_params(family, options.param), nodes)[0]
+    params = parse_params(family, options.param)
+    settings = build_configs(family, params, nodes)[0]
     tour, length, unit = plan(system, settings, nodes, 1 if options.seed is None else options.seed, duration)
     if unit < SHORTEST_UNIT:
         least = -(-length * SHORTEST_UNIT // max(1, unit) // 10**9)
         raise UsageError(f"--duration {options.duration} is too short for --torture: at least {least}s")
     chosen = _load(options, family)
+    # A client that gives up sooner never hears what a leader tells it on stepping down.
+    patience_s = min(system.failover_s(settings), unit / 1e9)
+    if _of_registers(options, family) and TIMEOUT not in params and getattr(settings, TIMEOUT, inf) < patience_s:
+        chosen["param"] = (*options.param, f"{TIMEOUT}={patience_s:g}s")
     # The delay must not be what keeps the trial off a cluster.
     spans = system.capabilities.machines or system.capabilities.spans_privately
     partition, layout = ["partition isolate n1 at 1s for 1s"], system.layout(settings, nodes)
@@ -56,8 +63,12 @@ def toured(options: RunOptions, family: Family, nodes: int, duration: int | None
     return replace(options, torture=False, runtime="ray", duration=exact_duration(length), fault=faults, **chosen), tour
 
 
+def _of_registers(options: RunOptions, family: Family) -> bool:
+    return family.kind == REGISTER and options.workload in (None, REGISTER)
+
+
 def _load(options: RunOptions, family: Family) -> dict[str, Any]:
-    registers = family.kind == REGISTER and options.workload in (None, REGISTER)
+    registers = _of_registers(options, family)
     chosen: dict[str, Any] = {}
     if options.rate is None and options.threads is None:
         chosen["rate"] = RATE if registers else OTHER_RATE

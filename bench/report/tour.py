@@ -6,6 +6,7 @@ import math
 from collections import Counter
 from collections.abc import Iterable, Sequence
 
+from ..faults.spec import FaultRecord
 from ..faults.tour import RESTARTING, Step, Tour
 from ..plugins import protocol_names
 from ..trial import Result
@@ -21,10 +22,15 @@ def is_tour(result: Result) -> bool:
     return isinstance(result.spec.tour, Tour)
 
 
+def _hit(fault: FaultRecord) -> bool:
+    """Whether it hit a server. A cut has links in place of targets."""
+    return bool(fault.targets) or fault.kind == "cut"
+
+
 def happened(results: Sequence[Result]) -> str:
     """The changes of leader and the faults that hit a server, as a list."""
     counts: Counter[str] = Counter()
-    for fault in (each for result in results for each in result.faults if each.targets):
+    for fault in (each for result in results for each in result.faults if _hit(each)):
         if fault.kind in RESTARTS:
             counts["restart"] += len(fault.targets)
         else:
@@ -40,7 +46,7 @@ def untried(results: Iterable[Result]) -> dict[str, str]:
     for result in results:
         found |= result.untried
         if isinstance(tour := result.spec.tour, Tour):
-            hit = {fault.detail for fault in result.faults if fault.targets}
+            hit = {fault.detail for fault in result.faults if _hit(fault)}
             tried |= {step.name for step in tour.steps if hit.issuperset(step.faults)}
             found |= {step.name: _why_missed(step, result) for step in tour.steps}
             found |= tour.untried
@@ -54,9 +60,10 @@ def _why_missed(step: Step, result: Result) -> str:
     waited = len(fired) < len(step.faults) and any(each.start < step.at < (each.end or math.inf) for each in restarts)
     if (waited and result.trial == "complete") or any(RESTARTING in fault.note for fault in fired):
         return f"members {RESTARTING}; a longer --duration stretches the tour, and gives them time"
-    if not fired:
+    # A cut that finds no leader leaves no record, although later faults do.
+    if not fired and all(fault.start < step.at for fault in result.faults):
         return "the trial had ended"
-    hit = {fault.detail for fault in fired if fault.targets}
+    hit = {fault.detail for fault in fired if _hit(fault)}
     missed = next((text for text in step.faults if text not in hit), "")
     return f"'{missed}' hit no server"
 

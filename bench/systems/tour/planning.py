@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
+from itertools import accumulate
 from random import Random
 from typing import Any, NamedTuple
 
@@ -10,7 +11,7 @@ import msgspec
 
 from ...errors import UsageError
 from ...faults.notation import exact_duration, format_fault, parse_fault
-from ...faults.spec import Partition, PowerLoss
+from ...faults.spec import Cut, Partition, PowerLoss
 from ...faults.tour import Step, Tour
 from ...trial import Trial
 from ..declared import Declared
@@ -19,14 +20,12 @@ from ..declared.layout import Layout
 from ..driver.between import check_fault, why_not_parted
 from ..own.cluster import OwnCluster
 from ..processes import disks
-from .steps import Cast, Move, Situation, situations
+from .steps import Cast, Move, Place, Situation, situations
 
 LEAST_UNIT_S = 1.0
 """A server without a failover still needs time to restart."""
 CALM = 0.5
 """The load before the first step and after the last, as a multiple of the failover."""
-STRETCH, OVERLAPS, OVERLAP = 1.3, 0.4, 0.3
-"""After seed 1: how much slower a step may be, the share that overlap the one before, and by at least how much."""
 GRAIN = 10_000_000
 """ns to which times are rounded, so that a schedule can be read."""
 
@@ -50,15 +49,18 @@ def plan(system: Description[Any], settings: Any, nodes: int, seed: int, duratio
             untried[each.name] = reason
         else:
             possible.append(each._replace(moves=[move for move in each.moves if not refusals[move]]))
-    timed, length = _timed(possible, None if seed == 1 else rng)
+    ordered = possible if seed == 1 else _shuffled(possible, rng)
+    # No step begins before the last has ended, because most show nothing unless they meet a leader that serves.
+    *starts, end = accumulate((each.length for each in ordered), initial=CALM)
+    length = end + CALM
     unit = duration / length if duration else 1e9 * max(system.failover_s(settings), LEAST_UNIT_S)
     steps = tuple(
         Step(
             name=each.name,
             at=_rounded(start * unit),
-            faults=tuple(_written(move, start * unit, slower * unit) for move in each.moves),
+            faults=tuple(_written(move, start * unit, unit) for move in each.moves),
         )
-        for each, start, slower in timed
+        for each, start in zip(ordered, starts, strict=True)
     )
     return Planned(Tour(steps=steps, untried=untried), duration or _rounded(length * unit), round(unit))
 
@@ -88,7 +90,7 @@ def refusal(system: Description[Any], layout: Layout, faults: Iterable[str], *, 
             return str(error).removeprefix(f"{named}: ").replace(named, "it").replace(format_fault(fault), "this")
         if isinstance(fault, PowerLoss) and (reason := disks.missing()):
             return reason
-        if isinstance(fault, Partition) and not far and (reason := why_not_parted(system)):
+        if isinstance(fault, Partition | Cut) and not far and (reason := why_not_parted(system)):
             return reason
     return ""
 
@@ -115,16 +117,13 @@ def _lacking(system: Description[Any], cast: Cast) -> dict[str, str]:
     return found
 
 
-def _timed(steps: Sequence[Situation], rng: Random | None) -> tuple[list[tuple[Situation, float, float]], float]:
-    """Each step with its start and its slowness, and the length of the whole. With ``rng``, they vary."""
-    timed, free, ended = [], CALM, CALM
-    movable = [each for each in steps if not each.last]
-    for each in [*rng.sample(movable, len(movable)), *steps[len(movable) :]] if rng else steps:
-        slower = rng.uniform(1, STRETCH) if rng else 1.0
-        timed.append((each, free, slower))
-        ended = free + slower * each.length
-        free = ended - (rng.uniform(1, 2) * OVERLAP if rng and rng.random() < OVERLAPS else 0)
-    return timed, ended + CALM
+def _shuffled(steps: Sequence[Situation], rng: Random) -> list[Situation]:
+    """The steps in a random order that gives each its :class:`.steps.Place`."""
+    at = {place: [each for each in steps if each.place is place] for place in Place}
+    rng.shuffle(free := at[Place.FREE])
+    rng.shuffle(at[Place.SUCCESSION])
+    before = rng.randint(0, len(free))
+    return [*free[:before], *at[Place.OPENING], *at[Place.SUCCESSION], *free[before:], *at[Place.LAST]]
 
 
 def _written(move: Move, start: float, unit: float) -> str:

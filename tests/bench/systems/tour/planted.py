@@ -19,9 +19,10 @@ import click
 from tests.docs.pages import ROOT, blocks
 
 from .bugs import BUGS, CORRECT
+from .order_bugs import HELD_OUT, ORDER_BUGS
 from .unseen_bugs import UNSEEN
 
-BUILDS = BUGS | UNSEEN
+BUILDS = BUGS | ORDER_BUGS | HELD_OUT | UNSEEN
 
 
 def build(folder: Path, bug: str) -> Path:
@@ -48,13 +49,15 @@ def tour(file: Path, seed: int) -> dict[str, Any]:
 
 @click.command(help=__doc__)
 @click.argument("bugs", nargs=-1, type=click.Choice(list(BUILDS)))
-@click.option("--seeds", default=5, help="Tours of each build, from seed 1.")
+@click.option("--seeds", default=5, help="Tours of each build.")
+@click.option("--first-seed", default=11, help="The seed of each build's first tour.")
 @click.option("--jobs", default=1, help="Tours at once.")
-def main(bugs: tuple[str, ...], seeds: int, jobs: int) -> None:
+def main(bugs: tuple[str, ...], seeds: int, first_seed: int, jobs: int) -> None:
     print("| build | invalid | unknown | valid |\n|---|--:|--:|--:|")
     with tempfile.TemporaryDirectory() as folder, ThreadPoolExecutor(jobs) as pool:
         files = {bug: build(Path(folder, bug), bug) for bug in bugs or BUILDS}
-        tours = {bug: [pool.submit(tour, file, seed + 1) for seed in range(seeds)] for bug, file in files.items()}
+        chosen = range(first_seed, first_seed + seeds)
+        tours = {bug: [pool.submit(tour, file, seed) for seed in chosen] for bug, file in files.items()}
         for bug, futures in tours.items():
             results = [each.result() for each in futures]
             for each in results:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import shlex
 import shutil
+from itertools import pairwise
 from pathlib import Path
 
 import msgspec
@@ -12,7 +13,7 @@ import pytest
 import bench
 from bench.cli.command import command_of
 from bench.errors import UsageError
-from bench.faults.notation import format_fault
+from bench.faults.notation import format_fault, parse_fault
 from bench.faults.spec import Crash, Pause
 from bench.run import prepare
 from bench.sweep import Sweep
@@ -25,6 +26,7 @@ from ..own import files
 from ..own.conftest import no_namespaces, own_folder  # noqa: F401
 from . import planted
 from .bugs import BUGS, CORRECT
+from .order_bugs import ORDER_BUGS
 
 
 def etcd(**options: object) -> Trial:
@@ -39,13 +41,40 @@ def test_the_times_follow_the_failover() -> None:
     """etcd fails over within two election timeouts."""
     quick, slow = (etcd(param={"election_timeout_s": timeout}) for timeout in (1, 2))
     assert slow.duration == 2 * quick.duration
-    assert [each.length for each in slow.faults if isinstance(each, Pause)] == [1.4 * 4e9]
+    assert [each.length for each in slow.faults if isinstance(each, Pause)] == [1.6 * 4e9]
 
 
 def test_other_seeds_have_the_same_steps_in_another_order() -> None:
     first, second = etcd(), etcd(seed=2)
     assert etcd(seed=2) == second
     assert names(first) != names(second) and sorted(names(first)) == sorted(names(second))
+
+
+@pytest.mark.parametrize("seed", range(1, 16))
+def test_no_order_restarts_a_member_during_the_succession_of_leaders(seed: int) -> None:
+    """Four leaders are replaced after members have caught up, so one of three processes leads twice."""
+    trial = etcd(seed=seed)
+    behind = next(at for at, name in enumerate(names(trial)) if "fell behind" in name)
+    firsts = [step.faults[0].partition(" at ")[0] for step in trial.tour.steps[behind + 1 : behind + 6]]
+    assert firsts[0] == "cut servers>follower"
+    assert sorted(firsts[1:]) == ["cut leader>servers", "cut servers>leader", "partition isolate leader", "pause leader"]
+
+
+@pytest.mark.parametrize("seed", range(1, 16))
+def test_no_step_begins_while_a_fault_of_the_last_is_in_force(seed: int) -> None:
+    for step, following in pairwise(etcd(seed=seed).tour.steps):
+        for fault in map(parse_fault, step.faults):
+            assert fault.at + (getattr(fault, "length", 0) or getattr(fault, "down", 0)) < following.at
+
+
+def test_the_leader_misses_the_election_after_a_power_loss(monkeypatch: pytest.MonkeyPatch) -> None:
+    """etcd fails over within two election timeouts."""
+    monkeypatch.setattr(disks, "missing", lambda: None)
+    (step,) = (each for each in etcd(param={"election_timeout_s": 1}).tour.steps if each.name == "a power loss")
+    *slow, crash, loss = map(parse_fault, step.faults)
+    assert [each.target for each in slow] == ["follower1", "follower2", "servers"]
+    assert all(each.at < crash.at < loss.at < each.at + each.length for each in slow)
+    assert crash.target == "leader" and crash.at + crash.down >= loss.at + loss.down + 2e9
 
 
 @pytest.mark.parametrize("nodes", [3, 4, 5])
@@ -64,8 +93,17 @@ def test_the_users_options_replace_the_tours_own() -> None:
     assert format_fault(trial.faults[-1]) == "pause n1 at 19s for 10ms"
 
 
+def test_clients_wait_for_a_failover_unless_they_have_another_timeout(tmp_path: Path) -> None:
+    def timeout(failover_s: float, **options: object) -> object:
+        file = files.write(tmp_path, f"failover_s={failover_s}", name=f"kv{failover_s * 10:.0f}")
+        return bench.make_trial(file.name, torture=True, **options).params.get("request_timeout_s")
+
+    assert (timeout(4), timeout(4, duration=300), timeout(4, param={"request_timeout_s": 0.5})) == (4, 4, 0.5)
+    assert timeout(0.5) is None  # the default of 1 s is longer
+
+
 def test_a_duration_in_which_no_server_could_restart_is_refused() -> None:
-    with pytest.raises(UsageError, match="too short for --torture: at least 5s"):
+    with pytest.raises(UsageError, match="too short for --torture: at least 6s"):
         etcd(duration=1)
 
 
@@ -92,6 +130,7 @@ def test_a_power_loss_is_left_out_without_root_and_on_a_cluster(monkeypatch: pyt
 def test_what_a_file_or_the_machine_lacks_is_listed(tmp_path: Path) -> None:
     trial = bench.make_trial(files.write(tmp_path, f"leader=None, {files.NOT_ADVERTISED}").name, torture=True)
     assert {"faults on the leader", "a snapshot", "a partition of a member with its clients"} <= set(trial.tour.untried)
+    assert "a cut of the links to a member" in trial.tour.untried and "cut" not in command_of(trial)
     assert "leader" not in command_of(trial) and "--latency" not in command_of(trial)
 
 
@@ -145,7 +184,7 @@ def test_random_faults_say_what_they_left_out(tmp_path: Path) -> None:
 @pytest.mark.long
 @pytest.mark.timeout(600)
 @pytest.mark.skipif(not shutil.which("go") or bool(disks.missing()), reason="it needs Go, and disks that lose power")
-@pytest.mark.parametrize("bug", BUGS)
+@pytest.mark.parametrize("bug", BUGS | ORDER_BUGS)
 def test_the_tour_finds_a_planted_bug_and_accuses_no_correct_build(tmp_path: Path, bug: str) -> None:
     file = planted.build(tmp_path / bug, bug)
     assert any(planted.tour(file, seed)["verdict"] == "invalid" for seed in (1, 2)) == (bug != CORRECT)
