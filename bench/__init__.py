@@ -12,10 +12,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
-from .moved import install
 from .version import __version__ as __version__
-
-install()
 
 if TYPE_CHECKING:
     from .plotting import plot

@@ -16,7 +16,7 @@ from ..trial.claims import measures, quorum, replicas_of
 from ..trial.record import Mark, RunRecord
 from ..units import seconds
 from ..workload.loads import writes_of
-from .catalog import MEASURED, MOVED
+from .catalog import MOVED
 from .catch_up import catch_up
 from .detection import lives, quality
 from .elections import needless_elections
@@ -24,9 +24,6 @@ from .fault_phases import served_share
 from .requests import Requests
 
 Downtimes = list[tuple[int, int, str]]
-
-NAMES = MEASURED
-"""Released in 0.3.0: the keys of :attr:`bench.trial.Result.metrics`."""
 
 
 def measure(trial: Trial, record: RunRecord, family: Family, requests: Requests) -> dict[str, float]:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import importlib
 import math
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
@@ -456,10 +455,3 @@ class Options:
     full_table: bool = False
     no_decide: bool = False
     changes: Sequence[str] = ()
-
-
-def __getattr__(name: str) -> Any:
-    """``Threshold`` was released under this module's path, and now lies in a package above it."""
-    if name == "Threshold":
-        return importlib.import_module("bench.summary.thresholds").Threshold
-    raise AttributeError(f"module {__name__!r} has no attribute {name!r}")

@@ -4,7 +4,6 @@ share its elections, its machine and its luck, and intervals over them would be 
 
 from __future__ import annotations
 
-import importlib
 import math
 import warnings
 from collections.abc import Sequence
@@ -201,10 +200,3 @@ def share(flags: ArrayLike, *, level: float = LEVEL) -> Interval:
         return Interval(math.nan, math.nan, math.nan, level, 0, "none")
     bounds = stats.binomtest(k, n).proportion_ci(level, method="wilson")
     return Interval(k / n, float(bounds.low), float(bounds.high), level, n, "wilson")
-
-
-def __getattr__(name: str) -> Any:
-    """``distinguishable`` was released under this module's path, and now lies beside the test that it uses."""
-    if name == "distinguishable":
-        return importlib.import_module("bench.stats.significance").distinguishable
-    raise AttributeError(f"module {__name__!r} has no attribute {name!r}")

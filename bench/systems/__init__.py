@@ -18,9 +18,8 @@ The products share the other folders::
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
-from ..moved import forward
+import importlib
+from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
     from .driver.drive import Driven, drive
@@ -41,5 +40,10 @@ __all__ = [
     "system_names",
 ]
 
-# Imported only when they are used: the applications in this package are restarted during trials, and must start fast.
-forward(__name__, "interface", "registry", "driver.drive")
+
+def __getattr__(name: str) -> Any:
+    """Import on first use: the applications in this package are restarted during trials, and must start fast."""
+    for module in ("interface", "registry", "driver.drive") if name in __all__ else ():
+        if name in (names := vars(importlib.import_module(f"{__name__}.{module}"))):
+            return names[name]
+    raise AttributeError(f"module {__name__!r} has no attribute {name!r}")

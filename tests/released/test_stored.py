@@ -7,20 +7,21 @@ import json
 import re
 import shlex
 import shutil
+from collections.abc import Iterator
 from pathlib import Path
+from typing import Any
 
 import msgspec
 import pyarrow.parquet
 import pytest
-from bench.report.results.answer import Answer
-from bench.report.results.store import Description
 from click.testing import CliRunner
 
 import bench
 from bench.cli import main
+from bench.results.answer import Answer
+from bench.results.store import Description
 from bench.runtime import calibration
 from bench.sweep import SweepResult, summarize
-from tests.released.areas import fields
 
 STORED = Path(__file__).with_name("stored")
 TYPES = {"trial.json": bench.Trial, "result.json": bench.Result, "sweep.json": Description, "answer.json": Answer}
@@ -49,6 +50,17 @@ def output(command: str, *codes: int) -> str:
     done = CliRunner().invoke(main, shlex.split(command))
     assert done.exit_code in (codes or (0,)) and "Traceback" not in done.output, done.output
     return done.output
+
+
+def fields(value: Any, path: str = "") -> Iterator[str]:
+    """Nested JSON as ``path=value``, so that a new field at any depth is only an addition."""
+    if isinstance(value, list) and "{" in json.dumps(value):  # It holds an object at some depth.
+        value = dict(enumerate(value))
+    if isinstance(value, dict):
+        for name, each in value.items():
+            yield from fields(each, f"{path}.{name}" if path else name)
+    else:
+        yield f"{path}={json.dumps(value, separators=(',', ':'))}"
 
 
 @pytest.mark.parametrize("name", TYPES)

@@ -1,5 +1,1 @@
 """Apache Cassandra."""
-
-from ...moved import forward
-
-forward(__name__, "system")

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import gc
-import importlib
 import time
 from collections.abc import Callable, Coroutine, Sequence
 from contextlib import ExitStack
@@ -420,10 +419,3 @@ class SystemRun:
         """Have the clients read everything that was written."""
         seen = set(self._of_all("read_back", order, 2 * order.limit))
         return "loss" if "loss" in seen else "nothing" if seen == {"nothing"} else "answers"
-
-
-def __getattr__(name: str) -> Any:
-    """Programs import it from here."""
-    if name == "run_system":
-        return importlib.import_module(f"{__package__}.launching").run_system
-    raise AttributeError(f"module {__name__!r} has no attribute {name!r}")

@@ -1,5 +1,1 @@
 """etcd."""
-
-from ...moved import forward
-
-forward(__name__, "system")

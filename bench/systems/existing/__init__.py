@@ -4,7 +4,3 @@
 :class:`.server.Server`, such as :mod:`..redis.existing`. :mod:`.permitted` refuses what such a trial cannot have, and
 :mod:`.visit` runs it, from the first question to the removal of its data.
 """
-
-from ...moved import forward
-
-forward(__name__)

@@ -1,5 +1,1 @@
 """NATS JetStream."""
-
-from ...moved import forward
-
-forward(__name__, "system")

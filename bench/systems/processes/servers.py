@@ -8,7 +8,6 @@ Groups on several machines or in a private network have the same :class:`Servers
 from __future__ import annotations
 
 import asyncio
-import importlib
 import os
 import shutil
 import signal
@@ -450,10 +449,3 @@ class Servers:
                 disk.close()
             shutil.rmtree(self.folder, ignore_errors=True)
         self._janitor.close()
-
-
-def __getattr__(name: str) -> Any:
-    """Adapters import these from here."""
-    if name in ("LocalGroup", "check_choices", "check_single", "settings_of"):
-        return vars(importlib.import_module(f"{__package__}.groups"))[name]
-    raise AttributeError(f"module {__name__!r} has no attribute {name!r}")

@@ -1,5 +1,1 @@
 """serf."""
-
-from ...moved import forward
-
-forward(__name__, "system")

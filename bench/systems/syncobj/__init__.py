@@ -1,5 +1,1 @@
 """PySyncObj."""
-
-from ...moved import forward
-
-forward(__name__, "system")

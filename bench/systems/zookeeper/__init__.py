@@ -1,5 +1,1 @@
 """ZooKeeper."""
-
-from ...moved import forward
-
-forward(__name__, "system", "program")

@@ -2,15 +2,13 @@
 
 from __future__ import annotations
 
-from importlib import import_module
-
 import msgspec
 import pytest
 
 import bench
 from bench.compare.comparing import compare
 from bench.compare.sides import Side
-from bench.metrics.catalog import METRICS, OPTIONAL, SECTIONS, metric_of
+from bench.metrics.catalog import MEASURED, METRICS, OPTIONAL, SECTIONS, metric_of
 from bench.metrics.terms import versions_differ
 from bench.results.store import all_columns, metrics
 from bench.summary.metrics import column_of, measure
@@ -26,7 +24,7 @@ def result() -> Result:
 def test_every_numeric_column_is_declared_once(result: Result) -> None:
     assert len(METRICS) == sum(map(len, SECTIONS.values()))
     assert {name for name in metrics() if not name.endswith("_of")} | set(OPTIONAL) <= set(METRICS)
-    assert set(result.metrics) <= set(import_module("bench.stats.tradeoffs").NAMES) <= set(OPTIONAL)
+    assert set(result.metrics) <= set(MEASURED) <= set(OPTIONAL)
     assert {each.censored_by for each in METRICS.values()} - {""} <= set(all_columns(result))
 
 

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import pytest
 
+from bench.stats.contest import Entry, standing
 from bench.stats.decision import Frequency, shown_below, shown_more_often
-from bench.summary.contest import Entry, Sample, standing
+from bench.stats.sample import Sample
 
 LOW, HIGH = [1.0, 1.1, 1.2, 1.3], [3.3, 3.2, 3.1, 3.0]
 

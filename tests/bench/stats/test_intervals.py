@@ -7,7 +7,8 @@ import math
 import numpy as np
 import pytest
 
-from bench.stats.intervals import difference, distinguishable, interval, share
+from bench.stats.intervals import difference, interval, share
+from bench.stats.significance import distinguishable
 
 
 @pytest.fixture(name="rng")

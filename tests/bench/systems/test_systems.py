@@ -25,7 +25,7 @@ from bench.systems.driver.drive import check_fault
 from bench.systems.etcd.program import ETCD
 from bench.systems.etcd.system import Etcd, EtcdSettings
 from bench.systems.interface import Refused, Unsure
-from bench.systems.processes.servers import LocalGroup, settings_of
+from bench.systems.processes.groups import LocalGroup, settings_of
 from bench.systems.syncobj.system import LEAST_ELECTION_S
 from bench.trial import Trial
 from bench.workload.spec import Workload

@@ -313,7 +313,7 @@ def test_killed_again_and_again(tmp_path: Path) -> None:
         sys.path.insert(0, {str(Path(__file__).parents[4])!r})
         from pathlib import Path
         from bench.runtime.image import APPEND, COMPACT
-        from bench.runtime.ray import checkpoint
+        from bench.runtime.ray.node import checkpoint
         from tests.bench.runtime.ray.test_checkpoint import Disk
         checkpoint.LEAST, checkpoint.CHUNK = 3000, 100
         disk = Disk(Path(sys.argv[1]), int(sys.argv[2]))
