@@ -21,4 +21,4 @@ def as_html(value: object) -> str:
 
 def as_text(explanation: object) -> str:
     """The text of ``--explain``, whose module is loaded by name for the same reason."""
-    return str(pkgutil.resolve_name("bench.report.explained:text")(explanation))
+    return str(pkgutil.resolve_name("bench.report.tables.explained:text")(explanation))

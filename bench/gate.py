@@ -26,8 +26,8 @@ from .console import Console
 from .errors import EXIT_VALID, HarnessError, UsageError, unknown_name
 from .plugins import protocol_of
 from .python import Run, run_trial
-from .report.phrases import as_sentence, what_it_did
-from .report.unresolved import open_text
+from .report.sentences.phrases import as_sentence, what_it_did
+from .report.sentences.unresolved import open_text
 from .results.store import extra
 from .run import real_system, session_alive
 from .summary import Group, Summary

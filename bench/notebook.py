@@ -10,10 +10,10 @@ from pathlib import Path
 from .compare import Comparison
 from .compare import words as comparing
 from .explanation import Explanation
-from .report import explained, model
-from .report.first_screen import Opening, opening
-from .report.harm import Headline, headline
+from .report.pages.first_screen import Opening, opening
+from .report.pages.harm import Headline, headline
 from .report.render import single
+from .report.tables import explained, model
 from .report.templates import environment
 from .results.answer import Answer
 from .results.result import SweepResult

@@ -12,6 +12,7 @@ import msgspec
 
 from protocols.family import Family
 
+from .assessment.assess import all_verdicts, assess
 from .bundle import families, local, systems
 from .bundle.contents import collect
 from .errors import HarnessError, UsageError
@@ -25,7 +26,6 @@ from .plugins import protocol_names
 from .provenance import provenance
 from .runtime.conventions import check_family, is_users
 from .runtime.ignored import Setup, warnings_for
-from .stats.assess import all_verdicts, assess
 from .trial import Floor, Result, Trial
 from .trial.collecting import collected
 from .trial.harness import Cpus

@@ -8,8 +8,8 @@ import msgspec
 
 from ..history.operations import MISSING, Operation
 from ..history.readers import etcd
+from ..history.readers.extras import extra
 from ..history.readers.micro import are_micro_operations
-from ..history.readers.names import extra
 from .shapes import are_log_steps
 
 

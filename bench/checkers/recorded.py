@@ -10,10 +10,12 @@ from typing import NamedTuple
 import msgspec
 
 from ..errors import UsageError
+from ..files import names
 from ..history import NEVER, OK
 from ..history.operations import Operation
 from ..history.packed import Packed
-from ..history.readers import Recorded, names
+from ..history.readers import Recorded
+from ..history.readers.extras import is_marked
 from ..history.readers.micro import are_micro_operations
 from ..units import format_duration
 from .examined import micro_operations, undecided_if_unread
@@ -117,7 +119,7 @@ def _refuse_anonymous(recorded: Recorded, operations: Sequence[Operation], model
     if options.reentrant and all(each.argument is None for each in operations):
         raise UsageError(f"{words}, which --reentrant needs: call that column client or owner")
     by_last_reads = "final" in model.reads and "quiescence" in model.options and options.quiescence is None
-    if by_last_reads and not any(names.is_marked(each, "final") for each in operations):
+    if by_last_reads and not any(is_marked(each, "final") for each in operations):
         advice = "call that column client, add a column final, or give --quiescence"
         raise UsageError(f"{words}, so its final reads are not known: {advice}")
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from ..history.operations import Operation
-from ..history.readers.names import is_marked
+from ..history.readers.extras import is_marked
 
 
 def round_of(read: Operation) -> int:

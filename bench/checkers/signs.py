@@ -10,8 +10,8 @@ from typing import Any, Final
 from ..history.history import OK
 from ..history.operations import Operation
 from ..history.readers import etcd
+from ..history.readers.extras import is_marked
 from ..history.readers.micro import KINDS, are_micro_operations
-from ..history.readers.names import is_marked
 from .shapes import are_log_steps
 
 STATED, BY_VALUES, BY_NAMES = range(3)

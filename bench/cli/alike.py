@@ -1,7 +1,7 @@
 """Makes the cells of a sweep or a study without a script differ only in what was swept.
 
 Whatever is decided here is written into the trial, so a stored trial runs again by itself. What cannot be made alike
-is said in the answer, by :mod:`bench.report.reservations`.
+is said in the answer, by :mod:`bench.report.sentences.reservations`.
 """
 
 from __future__ import annotations

@@ -62,7 +62,8 @@ def command(
     from ..compare import load
     from ..compare.comparing import ALPHA, METRICS, compare, with_intervals
     from ..compare.show import show
-    from .store import check_writable, locate
+    from ..results.files import check_writable
+    from ..results.single_runs import locate
 
     if json_to not in (None, "-"):
         check_writable(Path(str(json_to)), Path(run_a), Path(run_b))
@@ -116,6 +117,6 @@ def write(found: Comparison, to: str | None) -> None:
 def read_baseline(name: str, force: bool) -> Side:
     """The baseline of a single run, by what was run."""
     from ..compare.show import baseline
-    from .store import locate
+    from ..results.single_runs import locate
 
     return baseline(locate(name), force=force, by_setting=True)

@@ -98,9 +98,9 @@ def command(protocols: tuple[str, ...], every: bool, out: str, json_to: str | No
     from ..hunt.strength import published
     from ..hunt.strength.measure import Settings, measure, plan
     from ..plugins import protocol_of
+    from ..results.files import check_writable
     from . import coverage_output
     from .progress import progress
-    from .store import check_writable
 
     for name, (low, high) in RANGES.items():
         if given[name] is not None and not low <= given[name] <= high:

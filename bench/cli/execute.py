@@ -19,7 +19,8 @@ from ..literal import print_json
 from ..network.placement import placement
 from ..network.telling import told
 from ..platforms import require_linux
-from ..report.log_coverage import run_notes
+from ..report.sentences.log_coverage import run_notes
+from ..results.single_runs import HISTORY, begin, encode, keep, keep_partial
 from ..run import prepare, real_system, run_trial
 from ..runtime.calibration import keep as keep_floor
 from ..runtime.conventions import is_users
@@ -37,7 +38,6 @@ from .build import RunOptions
 from .hunt import Found, hunt, wanted
 from .input_notes import input_notes
 from .progress import progress
-from .store import HISTORY, begin, encode, keep, keep_partial
 from .summary import console, print_summary, verdict_line
 from .violation import print_violation
 

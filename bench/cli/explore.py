@@ -73,9 +73,10 @@ def command(protocol: str, json_to: str | None, no_store: bool, quiet: bool, **g
     """Validate everything, explore, show."""
     from ..errors import UsageError
     from ..plugins import protocol_of
+    from ..results.files import check_writable
+    from ..results.single_runs import check_runs
     from ..trial.programs import NOT_SIMULATED, is_program
     from .exploring import explore
-    from .store import check_runs, check_writable
     from .systems import is_system
 
     if is_program(protocol):

@@ -21,6 +21,7 @@ from ..hunt.explore.steps import KINDS, Step
 from ..hunt.scenario import of_schedule, write_script
 from ..hunt.shrink.untimed import Schedule, bare, play
 from ..literal import print_json
+from ..results.single_runs import RUNS
 from ..runtime.conventions import naming_the_line
 from ..trial import Trial
 from ..trial.mutation import find_mutant, load_family
@@ -29,7 +30,6 @@ from ..workload.spec import Workload
 from . import EXIT_INTERRUPTED
 from .progress import progress
 from .scenario import show_steps
-from .store import RUNS
 from .summary import console
 
 _PLURALS = {"crash": "crashes"}

@@ -195,9 +195,9 @@ def studies() -> None:
 
 
 def _runs() -> None:
-    from ..report.index import STUDY, SWEEP
+    from ..report.pages.index import STUDY, SWEEP
     from ..results.answer import ANSWER
-    from .store import RESULT, RUNS, load
+    from ..results.single_runs import RESULT, RUNS, load
 
     rows = []
     for path in sorted(RUNS.glob(f"*/{RESULT}"))[-20:]:

@@ -101,10 +101,11 @@ def _idle_options(function: Callable[..., int]) -> Callable[..., int]:
 @option(OUTPUT, "--json", "json_to", metavar="FILE", help="Write the result as JSON; - for standard output.")
 def command(task: str, address: str | None, json_to: str | None, test_count: int, seed: int, **given: Any) -> int:
     """Run the tests, each with the next seed."""
+    from ..results.files import check_writable
+    from ..results.single_runs import check_runs
     from ..runtime.address import probe
     from .build import build_trial
     from .execute import Output, execute
-    from .store import check_runs, check_writable
     from .summary import console
 
     if task == "serve":

@@ -139,9 +139,9 @@ def _folder(out: Path | None) -> Path:
     from datetime import UTC, datetime
 
     from ..errors import UsageError
-    from . import store
+    from ..results import single_runs
 
-    folder = store.RUNS / f"{datetime.now(UTC):%Y%m%dT%H%M%S}-measure" if out is None else out
+    folder = single_runs.RUNS / f"{datetime.now(UTC):%Y%m%dT%H%M%S}-measure" if out is None else out
     if (folder / "network.csv").exists() and not any(folder.glob("stalls-*.csv")):  # every measurement writes those
         raise UsageError(
             f"{folder} is not the folder of an earlier measurement, and its network.csv could be overwritten: "

@@ -10,7 +10,7 @@ import click
 from ..options import option, verb
 
 if TYPE_CHECKING:
-    from .store import Recorded
+    from ..results.single_runs import Recorded
 
 HELP = """Run the recorded simulated trial RUN again and compare the trace hashes.
 
@@ -47,12 +47,13 @@ def command(
     """Load, run, compare, show."""
     from ..errors import EXIT_HARNESS, UsageError
     from ..hunt.scenario import is_script
+    from ..results import single_runs
     from ..results.files import check_not_stored
     from ..results.mirror import shown
     from ..run import run_trial
     from ..runtime.conventions import is_users
     from ..trial.mutation import load_family
-    from . import Interrupted, store
+    from . import Interrupted
     from .command import command_of
     from .progress import progress
     from .scenario import replay_script
@@ -64,7 +65,7 @@ def command(
         check_not_stored(page, Path(run))
     if key is None and is_script(run):
         return replay_script(run, page, span, quiet=quiet)
-    recorded = store.load(run) if key is None else trial_of_sweep(run, key)
+    recorded = single_runs.load(run) if key is None else trial_of_sweep(run, key)
     if recorded.trial.existing is not None:
         raise UsageError(
             f"{shown(recorded.path)} is a run of a server that it did not start, which is not contacted unasked; "
@@ -128,8 +129,8 @@ def trial_of_sweep(run: str, key: str) -> Recorded:
 
     from ..errors import UsageError
     from ..results.keys import row_with
+    from ..results.single_runs import Recorded, locate
     from ..results.store import RunFolder
-    from .store import Recorded, locate
 
     folder = locate(run)
     files = RunFolder(folder)

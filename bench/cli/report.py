@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 import click
 
 from ..options import EXPLAIN_HELP, LOCAL_PATH, option, verb
+from ..results.files import check_writable
 
 if TYPE_CHECKING:
     from ..explanation import Explanation
@@ -70,16 +71,15 @@ def command(
 ) -> int:
     """Find the run, render it, say where."""
     from ..errors import UsageError
-    from ..results import mirror
+    from ..results import mirror, single_runs
     from ..results.files import check_not_stored
-    from . import store
 
     if index:
         if runs or out is not None or markdown or key is not None or explain:
             raise UsageError("--index takes no other argument: it writes index.html into runs/")
-        from ..report.index import write
+        from ..report.pages.index import write
 
-        click.echo(str(write(store.RUNS)))
+        click.echo(str(write(single_runs.RUNS)))
         return 0
     if not runs:
         raise UsageError("which RUN? Give latest, its folder, or part of its name in runs/ ('bench list runs')")
@@ -99,8 +99,8 @@ def command(
     if key is not None:
         click.echo(mirror.shown(_write_trial(source, joined, key, out)))
         return 0
-    target = out or (store.RUNS / f"{folder.name}.html" if joined else folder / "report.html")
-    store.check_writable(target)
+    target = out or (single_runs.RUNS / f"{folder.name}.html" if joined else folder / "report.html")
+    check_writable(target)
     mirror.check_writable(target)
 
     if as_table:
@@ -116,7 +116,7 @@ def command(
     if joined is None and _is_answer(source):
         if markdown:
             raise UsageError("--markdown is for sweeps, studies and runs: an answer has report.html and answer.json")
-        from ..report import answer
+        from ..report.pages import answer
         from ..report.render import write_page
 
         click.echo(str(write_page(answer.page(answer.load(folder), folder), target)))
@@ -128,7 +128,7 @@ def command(
     explanation = _explanation(result) if explain else None
     written = [render(result, target, again=command_of, explanation=explanation)]
     if markdown:
-        from ..report.markdown import write_markdown
+        from ..report.pages.markdown import write_markdown
 
         text_file = target.parent / f"{target.stem}.md"
         written.append(write_markdown(result, text_file, explanation=explanation))
@@ -166,7 +166,7 @@ def _is_table(out: Path | None, markdown: bool, key: str | None) -> bool:
         UsageError: it asks for a plot, or the options do not go together.
     """
     from ..errors import UsageError
-    from ..report.table_files import FORMATS
+    from ..report.tables.table_files import FORMATS
 
     extension = "" if out is None else out.suffix.lower()
     if extension in PICTURES:
@@ -189,10 +189,10 @@ def _is_answer(source: Path) -> bool:
 def _write_table(source: Path, joined: SweepResult | None, target: Path) -> Path:
     """Write the first table of a report in the format that the file's extension names."""
     from ..errors import UsageError
-    from ..report import answer
-    from ..report.first_screen import Opening
+    from ..report.pages import answer
+    from ..report.pages.first_screen import Opening
     from ..report.render import kept_in, write_page
-    from ..report.table_files import FORMATS
+    from ..report.tables.table_files import FORMATS
     from ..results import mirror
 
     folder = source if source.is_dir() else source.parent
@@ -218,17 +218,16 @@ def _write_table(source: Path, joined: SweepResult | None, target: Path) -> Path
 def _write_history(result: SweepResult, key: str | None, target: Path) -> Path:
     """Write the history of a run, or of one trial of a sweep, as text."""
     from ..errors import UsageError
-    from ..report.history_text import history_text
     from ..report.render import write_page
-    from ..report.single_trial import only, stored_history
+    from ..report.sentences.single_trial import only, stored_history
+    from ..report.tables.history_text import history_text
     from ..results import mirror
     from ..results.histories import history_of
     from ..results.keys import row_with
-    from . import store
 
     if key is None and only(result) is None:
         raise UsageError(f"--out {target} gets the history of one trial: name it with --trial KEY")
-    store.check_writable(target)
+    check_writable(target)
     mirror.check_writable(target)
     row = result.rows[0] if key is None else row_with(key, result.whole.rows, result.folder_of)
     history = stored_history(result)
@@ -242,10 +241,9 @@ def _write_trial(source: Path, joined: SweepResult | None, key: str, out: Path |
     from ..errors import UsageError
     from ..report.render import write_page
     from ..report.trials import alone
-    from ..results import mirror
+    from ..results import mirror, single_runs
     from ..results.keys import KEY, row_with
     from ..run import run_trial
-    from . import store
     from .command import command_of
 
     if joined is None and not (source / "sweep.json").is_file():
@@ -254,11 +252,11 @@ def _write_trial(source: Path, joined: SweepResult | None, key: str, out: Path |
     row = row_with(key, result.whole.rows, result.folder_of)
     folder = result.folder_of(row.sitting)
     target = out or folder / f"trial-{row.key[:KEY]}.html"
-    store.check_writable(target)
+    check_writable(target)
     mirror.check_writable(target)
 
     def replay(row: Row) -> tuple[Result, RunRecord]:
-        store.Recorded(row.result.spec, row.result, folder).load_protocol()
+        single_runs.Recorded(row.result.spec, row.result, folder).load_protocol()
         return run_trial(row.result.spec)
 
     write_page(alone.page(result, row, replay, command_of), target)
@@ -281,13 +279,13 @@ def source_of(run: str) -> Path:
         UsageError: none, or several.
     """
     from ..errors import UsageError
-    from ..report.index import is_run
-    from . import store
+    from ..results import single_runs
+    from ..results.single_runs import is_run
 
-    path = store.locate(run)
+    path = single_runs.locate(run)
     if path.is_dir() and not is_run(path):
         raise UsageError(f"{path} is the folder of neither a run nor a sweep: it has no result.json and no sweep.json")
-    return path.parent if path.is_file() and path.name == store.RESULT else path
+    return path.parent if path.is_file() and path.name == single_runs.RESULT else path
 
 
 def load_joined(runs: Sequence[str]) -> SweepResult:
@@ -309,7 +307,7 @@ def load(source: Path) -> SweepResult:
     """
     from ..report import single
     from ..report.render import load as load_whole
-    from . import store
+    from ..results import single_runs
 
-    partial = store.judge_partial(source) if source.is_dir() else None
+    partial = single_runs.judge_partial(source) if source.is_dir() else None
     return load_whole(source) if partial is None else single(partial, source)

@@ -147,10 +147,11 @@ def command(
         given = for_system(given)
     given = programs.live(given)
     from ..errors import UsageError
+    from ..results.files import check_writable
+    from ..results.single_runs import check_runs
     from ..runtime.address import probe
     from .build import RunOptions, build_trial
     from .execute import Output, execute
-    from .store import check_runs, check_writable
 
     options = RunOptions(**given)
     trial = build_trial(options)
@@ -206,9 +207,9 @@ def _script(given: dict[str, Any], json_to: str | None, quiet: bool) -> int:
     from pathlib import Path
 
     from ..errors import UsageError
+    from ..results.files import check_writable
     from .build import RunOptions
     from .scenario import run_script
-    from .store import check_writable
 
     usual = RunOptions(protocol="")
     for name, value in given.items():

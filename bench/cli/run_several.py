@@ -12,12 +12,13 @@ from ..errors import UsageError, worst_exit
 from ..execution.preloads import announcement
 from ..explanation import check_explainable
 from ..metrics.longest_outage import outages_text
-from ..report import sharing
-from ..report.differences import unequal_timers
-from ..report.log_coverage import run_notes
-from ..report.reservations import misplaced_zones, resending
-from ..report.schedule import remarks
-from ..report.setup import differing_loads, placements
+from ..report.sentences import sharing
+from ..report.sentences.differences import unequal_timers
+from ..report.sentences.log_coverage import run_notes
+from ..report.sentences.reservations import misplaced_zones, resending
+from ..report.sentences.schedule import remarks
+from ..report.sentences.setup import differing_loads, placements
+from ..results.single_runs import check_runs, keep
 from ..results.table import Cell, Column, Table
 from ..run import run_trial
 from ..trial import Result, Trial
@@ -28,7 +29,6 @@ from .build import RunOptions, build_trial
 from .execute import Output, print_explanation
 from .input_notes import input_notes
 from .progress import progress
-from .store import check_runs, keep
 from .summary import closing_line, console, duration, number
 from .systems import DURATION, for_system, is_system, random_faults
 

@@ -60,7 +60,7 @@ def replay_script(path: str, page: Path | None, span: tuple[int | None, int | No
 
 
 def _run_trial(scenario: Scenario, quiet: bool, json_to: str | None) -> int:
-    from .store import encode
+    from ..results.single_runs import encode
 
     trial = scenario.trial()
     result, _ = run_trial(trial)
@@ -162,7 +162,7 @@ def _print_servers(out: Console, story: Story) -> None:
 
 def drawing(cluster: Cluster, verdict: Verdict | None) -> str:
     """The space-time diagram of all steps; a step is a millisecond."""
-    from ..report.text import text_space_time
+    from ..report.drawings.text import text_space_time
 
     assert cluster.trace is not None
     history = cluster.history()

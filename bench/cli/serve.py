@@ -30,13 +30,13 @@ def command(folder: Path | None, port: int, read_only: bool) -> int:
     """Bind, say where, serve until Ctrl-C."""
     from ..advisor.serve.server import AskingServer, AskingSite
     from ..errors import UsageError
-    from ..report.index import is_run
-    from ..report.serving import Server, Site
-    from . import store
+    from ..report.pages.serving import Server, Site
+    from ..results import single_runs
+    from ..results.single_runs import is_run
     from .command import command_of
     from .report import load, study_page
 
-    root = store.RUNS if folder is None else folder
+    root = single_runs.RUNS if folder is None else folder
     # The first answer creates the default folder, so that a new user can begin in the browser.
     if not root.is_dir() and (folder is not None or read_only or root.exists()):
         made = "'bench run' and 'bench sweep' make it" if folder is None else "give a folder with runs in it"

@@ -43,18 +43,19 @@ def command(run: str, out: Path | None, check: str | None, budget: float, quiet:
     from ..history.storage import read_history
     from ..hunt.scenario import is_script
     from ..hunt.shrink.shrink import exported, failed_check
+    from ..results import single_runs
+    from ..results.files import check_writable
     from ..trial.programs import NOT_SIMULATED, is_program
-    from . import store
     from .shrinking import shrink_and_write, shrink_script
     from .systems import is_system
 
     if budget <= 0:
         raise UsageError(f"--budget {budget:g} is out of range: seconds, above 0")
     if out is not None:
-        store.check_writable(out)
+        check_writable(out)
     if is_script(run) and Path(run).is_file():
         return shrink_script(Path(run), out, budget, quiet)
-    recorded = store.load(run)
+    recorded = single_runs.load(run)
     if recorded.result is None:
         raise UsageError(f"{recorded.path} says what was run, but not how it ended: run it again")
     recorded.load_protocol()

@@ -10,6 +10,7 @@ from pathlib import Path
 
 from rich.text import Text
 
+from ..assessment.bias import doubts
 from ..checkers import harm
 from ..console import Console
 from ..faults.notation import exact_duration
@@ -23,17 +24,16 @@ from ..metrics.sustained import lacked_clients
 from ..metrics.terms import KEPT_CONNECTING
 from ..metrics.utilization import LINK, WORK
 from ..network.delivered import GROUPS
-from ..report import sharing
-from ..report.logs import LOGS
-from ..report.numbers import lower_bounds_text
-from ..report.protocol_metrics import beyond_clock_bound, matters
-from ..report.schedule import remarks
-from ..report.stages import ramp_text, stage_table
-from ..report.tour import happened, is_tour, untried
+from ..report.sentences import sharing
+from ..report.sentences.numbers import lower_bounds_text
+from ..report.sentences.protocol_metrics import beyond_clock_bound, matters
+from ..report.sentences.schedule import remarks
+from ..report.sentences.tour import happened, is_tour, untried
+from ..report.tables.stages import ramp_text, stage_table
+from ..results.single_runs import LOGS
 from ..results.table import GAP
 from ..run import real_system
 from ..runtime.leadership import ELECTED
-from ..stats.bias import doubts
 from ..trial import ClockReport, Latency, Result, Trial
 from ..trial.messages import STORED as MESSAGES
 from ..trial.mutation import brought, load_family

@@ -268,8 +268,8 @@ def _options(given: dict[str, Any]) -> Options:
         probe(given["address"])
 
     from ..results.mirror import folder_for
+    from ..results.single_runs import locate
     from ..sweep import Options
-    from .store import locate
 
     return Options(
         seeds=given["seeds"],

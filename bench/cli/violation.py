@@ -90,7 +90,7 @@ def _explanations(violation: Verdict) -> list[str]:
 def _print_evidence(out: Console, result: Result, record: RunRecord) -> None:
     """The operations that show the first violation, and the messages nearest to them."""
     from ..checkers.register.linearizability import describe
-    from ..report.live_scene import live_scene
+    from ..report.drawings.live_scene import live_scene
 
     rows = next((each.operations for each in result.violations if each.operations), ())
     if rows:
@@ -127,8 +127,8 @@ def draw(result: Result) -> str:
 
 def drawn(result: Result, record: RunRecord) -> str:
     """The diagram of :func:`draw`, of a run that was traced."""
-    from ..report.evidence import columns
-    from ..report.text import text_space_time
+    from ..report.drawings.evidence import columns
+    from ..report.drawings.text import text_space_time
 
     for violation in result.violations:
         around = moment(violation, record)

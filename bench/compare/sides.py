@@ -12,7 +12,7 @@ import msgspec
 from protocols.parameters import PER_TRIAL
 
 from ..errors import UsageError
-from ..history.readers.text import json_text
+from ..files.text import json_text
 from ..metrics.catalog import STALENESS
 from ..results.grid import describe
 from ..results.mirror import fetched

@@ -6,8 +6,8 @@ import math
 from collections.abc import Iterable, Iterator
 
 from ..checkers import harm as harms
-from ..report.model import seconds_text
-from ..report.numbers import value_text
+from ..report.sentences.numbers import value_text
+from ..report.tables.model import seconds_text
 from ..results import answer
 from ..results.grid import axis_title, listed
 from ..results.harmed import UNCHECKED, harm_in

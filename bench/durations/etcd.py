@@ -14,7 +14,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 from ..errors import UsageError
-from ..history.readers.text import refuse
+from ..files.text import refuse
 from ..network.quantities import Numbers
 from .measured import Durations, covered_by_log
 from .written import parse

@@ -22,7 +22,7 @@ from statistics import median
 from typing import NamedTuple
 
 from ..errors import UsageError, unknown_name
-from ..history.readers.text import refuse
+from ..files.text import refuse
 from ..network.quantities import UNITS
 from .measured import Durations, Kind
 

@@ -23,7 +23,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from ..errors import UsageError, unknown_name
-from ..history.readers.text import refuse
+from ..files.text import refuse
 from ..network.quantities import unit_of
 from .measured import Durations, Kind, length_text
 

@@ -13,8 +13,8 @@ from itertools import pairwise
 from pathlib import Path
 from statistics import median
 
-from ..history.readers.decimals import marks_of
-from ..history.readers.text import refuse
+from ..files.decimals import marks_of
+from ..files.text import refuse
 from ..network.quantities import DAY, LONGEST_NUMBER, UNITS, Numbers, unit_of, words
 from .measured import Durations, Kind
 

@@ -9,9 +9,9 @@ from typing import TYPE_CHECKING
 import msgspec
 
 from .. import run
+from ..assessment.assess import failed, with_floor
 from ..errors import HarnessError
 from ..runtime.calibration import keep
-from ..stats.assess import failed, with_floor
 from ..trial import Floor, Result, Trial
 from .cluster import has_cluster
 from .executor import Done, Lost

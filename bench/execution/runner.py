@@ -17,9 +17,9 @@ from typing import Generic, TypeVar
 
 import msgspec
 
+from ..assessment.assess import failed
 from ..results.repeats import key_of
 from ..results.store import Row
-from ..stats.assess import failed
 from ..trial import Result, Trial
 from .executor import RETRIES, Answer, Executor, Lost, Tag
 from .losses import announcement

@@ -15,13 +15,13 @@ import msgspec
 
 from protocols.registry import MODULES
 
+from ..assessment.assess import failed
 from ..bundle.contents import Bundle, collect
 from ..bundle.functions import find
 from ..errors import UsageError
 from ..results.evidence import files_of
 from ..run import binaries_of
 from ..runtime import receiving
-from ..stats.assess import failed
 from ..trial import Result, Trial
 from ..trial.programs import is_program
 from ..trial.record import RunRecord

@@ -9,6 +9,7 @@ from typing import NamedTuple
 import msgspec
 import numpy as np
 
+from ..assessment.assess import assess
 from ..faults.excluding import admitted
 from ..faults.nemesis import generate
 from ..history import History
@@ -19,7 +20,6 @@ from ..runtime.sim.causes import Served
 from ..runtime.sim.paths import Path
 from ..runtime.sim.run import Simulation, infrequent_gc
 from ..runtime.sim.sends import SendsWorld
-from ..stats.assess import assess
 from ..trial import Result, Trial
 from ..trial.mutation import load_family
 from ..trial.programs import server_names

@@ -15,7 +15,7 @@ import msgspec
 
 from ..atomic import write_file
 from ..errors import UsageError
-from .readers.text import json_text
+from ..files.text import json_text
 
 STORED = "spans.otlp.json"
 """In the folder of a run with ``--spans``."""

@@ -28,11 +28,11 @@ import xxhash
 from .. import limits
 from ..atomic import replacing
 from ..errors import HarnessError, UsageError
+from ..files.unpacking import FRAMES
 from .details import ASKED, TOLD, from_texts, texts
 from .history import CLOCK_COLUMNS, COLUMNS, NEVER, Detail, History, HistoryBuilder
 from .parquet import read_table
 from .routing import Routing
-from .unpacking import FRAMES
 
 if TYPE_CHECKING:
     import pyarrow as pa

@@ -20,6 +20,7 @@ from typing import Any
 import click
 import msgspec
 
+from ..assessment.assess import by_name
 from ..atomic import write_file
 from ..bundle.contents import collect
 from ..bundle.families import FILES
@@ -35,12 +36,11 @@ from ..errors import (
 )
 from ..execution.pools import Here, Processes
 from ..execution.runner import in_order
+from ..files.text import json_text
 from ..history import OK
-from ..history.readers.text import json_text
 from ..platforms import usable_cores
 from ..provenance import provenance
 from ..run import run_checks
-from ..stats.assess import by_name
 from ..trial import Trial
 from ..trial.mutation import changed_lines, load_family
 from ..units import plural

@@ -13,6 +13,7 @@ import msgspec
 
 from protocols.family import Family, Glance
 
+from ..assessment.assess import assess
 from ..errors import UsageError
 from ..faults.spec import FaultRecord
 from ..provenance import provenance
@@ -20,7 +21,6 @@ from ..run import prepare
 from ..runtime.sim.machine import Machine
 from ..runtime.sim.run import Simulation
 from ..runtime.sim.world import World
-from ..stats.assess import assess
 from ..trial import Result, Trial
 from ..trial.record import TraceEvent
 from .changes import States

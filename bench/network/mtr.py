@@ -15,8 +15,8 @@ from typing import Any, NamedTuple
 import msgspec
 
 from ..errors import UsageError
-from ..history.readers.cells import Sheet
-from ..history.readers.text import Source
+from ..files.cells import Sheet
+from ..files.text import TextFile
 from ..limits import check_nesting
 from .pings import Ping
 from .tables import printed
@@ -43,7 +43,7 @@ class Hop(NamedTuple):
     deviation: float
 
 
-def last_hops(source: Source) -> list[Hop]:
+def last_hops(source: TextFile) -> list[Hop]:
     """The last hop of each report in a file; empty if it holds none.
 
     Raises:
@@ -61,7 +61,7 @@ def last_hops(source: Source) -> list[Hop]:
     return [_hop(source.path, hops[-1]) for hops in reports if hops]
 
 
-def _json(source: Source) -> list[list[Fields]]:
+def _json(source: TextFile) -> list[list[Fields]]:
     check_nesting(source.text, source.path)
     try:
         return [[dict(hop) for hop in msgspec.json.decode(source.text)["report"]["hubs"]]]
@@ -69,7 +69,7 @@ def _json(source: Source) -> list[list[Fields]]:
         raise UsageError(f"{source.path} looks like the output of mtr --json, but is not one whole report") from None
 
 
-def _csv(source: Source) -> Iterator[list[Fields]]:
+def _csv(source: TextFile) -> Iterator[list[Fields]]:
     sheet = Sheet(source.text)
     titles: list[str] = []
     hops: list[Fields] = []
@@ -85,7 +85,7 @@ def _csv(source: Source) -> Iterator[list[Fields]]:
     yield hops
 
 
-def _windows(source: Source) -> Iterator[list[Fields]]:
+def _windows(source: TextFile) -> Iterator[list[Fields]]:
     hops: list[Fields] = []
     for _, line in printed(source):
         first, *values = (cell.strip() for cell in line.strip("|").split("|"))
@@ -100,7 +100,7 @@ def _windows(source: Source) -> Iterator[list[Fields]]:
     yield hops
 
 
-def _text(source: Source) -> Iterator[list[Fields]]:
+def _text(source: TextFile) -> Iterator[list[Fields]]:
     titles: list[str] = []
     hops: list[Fields] = []
     for _, line in printed(source):

@@ -13,9 +13,9 @@ from pathlib import Path
 from typing import NoReturn
 
 from ..errors import UsageError
-from ..history.readers import names
-from ..history.readers.cells import MOST_TITLES, Row, Sheet
-from ..history.readers.text import Source
+from ..files import names
+from ..files.cells import MOST_TITLES, Row, Sheet
+from ..files.text import TextFile
 from ..literal import from_cell
 from ..units import listed
 from .quantities import LOST, UNITS, Numbers, clock_of, seconds_of, unit_of, words
@@ -59,7 +59,7 @@ class NoMeasurement(UsageError):
     """The file is something else, rather than a measurement with a fault. The message quotes nothing of it."""
 
 
-def opened(path: Path) -> Source:
+def opened(path: Path) -> TextFile:
     """A file of measurements.
 
     Raises:
@@ -73,8 +73,7 @@ def opened(path: Path) -> Source:
             near = os.listdir(path.parent)
         close = difflib.get_close_matches(path.name, near, n=1, cutoff=0.7)
         raise UsageError(f"there is no file {path}" + (f": did you mean {path.with_name(close[0])}?" if close else ""))
-    source = Source(path)
-    source.advice = "save it as UTF-8"
+    source = TextFile(path)
     try:
         _ = source.data
     except OSError as error:
@@ -106,7 +105,7 @@ def uncoloured(text: str) -> str:
     return _COLOUR.sub("", text)
 
 
-def printed(source: Source) -> list[tuple[int, str]]:
+def printed(source: TextFile) -> list[tuple[int, str]]:
     """The numbered lines of a program's output, without the colours and odd spaces of a copy from a terminal."""
     lines = source.lines((), damaged=True)
     return [(number, uncoloured(line).replace("\N{NO-BREAK SPACE}", " ").strip()) for number, line in lines]

@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from ..errors import UsageError, unknown_name
-from ..history.readers.cells import MOST_TITLES
+from ..files.cells import MOST_TITLES
 from ..units import format_duration, listed, plural
 from .aggregates import aggregate_in, aggregate_of_pings
 from .batches import Batch, pooled, totals_in

@@ -17,8 +17,8 @@ def load_history(path: str | Path) -> History:
     Raises:
         UsageError: there is none, or it is damaged.
     """
-    from ..cli.store import find_history
     from ..history.storage import read_history
+    from ..results.single_runs import find_history
 
     return read_history(find_history(str(path)))
 

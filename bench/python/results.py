@@ -6,7 +6,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from ..errors import UsageError
-from ..history.readers.text import json_text
+from ..files.text import json_text
 from .trials import Run
 
 if TYPE_CHECKING:

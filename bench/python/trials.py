@@ -170,7 +170,7 @@ def run_trial(
     )
     folder = None
     if keep:
-        from ..cli.store import keep as store
+        from ..results.single_runs import keep as store
 
         result, folder = store(result, record.history, record=record)
     return Run(result, record.history, folder)

@@ -19,13 +19,13 @@ import numpy as np
 
 from ..literal import printable
 from ..stats.intervals import interval
-from .labels import as_typed, with_fitting_labels
-from .scales import nice_log, plain_log, round_steps
-from .theme import GRID as GRID
-from .theme import HEIGHT as HEIGHT
-from .theme import INK as INK
-from .theme import PAPER as PAPER
-from .theme import WIDTH as WIDTH
+from .drawings.theme import GRID as GRID
+from .drawings.theme import HEIGHT as HEIGHT
+from .drawings.theme import INK as INK
+from .drawings.theme import PAPER as PAPER
+from .drawings.theme import WIDTH as WIDTH
+from .plotting.labels import as_typed, with_fitting_labels
+from .plotting.scales import nice_log, plain_log, round_steps
 
 if TYPE_CHECKING:
     from matplotlib.artist import Artist

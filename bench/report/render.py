@@ -14,7 +14,7 @@ import msgspec
 from ..atomic import write_file
 from ..errors import UsageError
 from ..explanation.found import Explanation
-from ..history.readers.text import json_text
+from ..files.text import json_text
 from ..limits import LimitExceeded
 from ..results.answer import Comparison
 from ..results.decision import Ruling
@@ -27,16 +27,18 @@ from ..summary import summarize
 from ..trial import Result
 from ..trial.programs import subject
 from ..units import plural
-from . import clocks, explained, harm, live, logs, model, setup, single_trial, violations, warnings
 from .benchmark.disturbance import count_disturbed
 from .earlier_answers import OF_THE_SUMMARY
-from .first_screen import COMMANDS, Opening, opening
-from .labels import draw_as_typed
-from .long_parts import LongParts
-from .panels import general_panels
-from .panels import panels as first_panels
-from .room import fitted
-from .stages import stage_table
+from .pages import harm, logs, violations
+from .pages.first_screen import COMMANDS, Opening, opening
+from .pages.long_parts import LongParts
+from .pages.room import fitted
+from .plotting.labels import draw_as_typed
+from .plotting.panels import general_panels
+from .plotting.panels import panels as first_panels
+from .sentences import clocks, live, setup, single_trial, warnings
+from .tables import explained, model
+from .tables.stages import stage_table
 from .templates import environment as environment
 
 
@@ -318,9 +320,9 @@ def _explained(found: Explanation) -> dict[str, Any]:
 
 def all_figures(result: SweepResult, kept: Kept) -> list[Drawn]:
     """Return the script's own plots, followed by the standard ones."""
-    from .commitments import panels as in_doubt
-    from .spans import panels as traced
-    from .time_series import panels as over_time
+    from .plotting.commitments import panels as in_doubt
+    from .plotting.spans import panels as traced
+    from .plotting.time_series import panels as over_time
 
     return [Drawn(*figure) for figure in kept.figures] + draw(
         traced(result) + over_time(result) + in_doubt(result) + general_panels(result, curves=not kept.figures),

@@ -6,12 +6,12 @@ import functools
 from collections.abc import Iterable
 from typing import Any
 
+from ..assessment import held_up
+from ..assessment.assess import failed
 from ..metrics.catalog import CENSORED
 from ..metrics.longest_outage import longest_outage
 from ..metrics.ranges import range_columns
 from ..metrics.sustained import overloaded
-from ..stats import held_up
-from ..stats.assess import failed
 from ..trial import Detection, Result, Trial
 from ..trial.capacity import CAPACITY
 from . import fault_phases, harmed, latencies

@@ -14,10 +14,10 @@ from pathlib import Path
 import msgspec
 
 from .. import limits
+from ..assessment.bias import doubts
 from ..atomic import write_file
 from ..errors import UsageError
 from ..history.storage import as_parquet
-from ..stats.bias import doubts
 from ..trial import Latency, Result, messages
 from ..trial.record import RunRecord
 from . import mirror

@@ -101,3 +101,15 @@ def _say_once(sentence: str, file: Path) -> None:
     """One command reads a file many times."""
     del file
     print(f"bench: {sentence}", file=sys.stderr)
+
+
+def check_writable(path: Path, *inputs: Path) -> None:
+    """Raise :class:`UsageError` unless a file could be written at ``path`` without the loss of a run or an input."""
+    check_not_stored(path, *inputs)
+    if path.is_dir():
+        raise UsageError(f"{path} is a folder: give the name of a file")
+    folder = path.parent
+    if not folder.is_dir():
+        raise UsageError(f"{path} cannot be written: there is no folder {folder}")
+    if not os.access(path if path.exists() else folder, os.W_OK):
+        raise UsageError(f"{path} cannot be written: permission denied")

@@ -18,8 +18,8 @@ import msgspec
 from .. import limits
 from ..atomic import replacing, sync, write_file
 from ..errors import UsageError
+from ..files.text import json_text
 from ..history.parquet import read_table
-from ..history.readers.text import json_text
 from ..metrics.catalog import CENSORED as CENSORED
 from ..runtime.calibration import Calibration
 from ..stats.knee import Saturation

@@ -18,7 +18,7 @@ import msgspec
 
 from ..atomic import write_file
 from ..errors import UsageError, unknown_name
-from ..history.readers.text import json_text
+from ..files.text import json_text
 from ..provenance import machine
 from ..trial import Floor, ServiceTimes
 

@@ -1,4 +1,4 @@
-"""Statistics: what a history says in figures, and what several trials say together.
+"""Statistics: what several trials say together.
 
 The unit is the trial, never the operation. The names used most are offered here, and imported on first use.
 """

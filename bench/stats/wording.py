@@ -1,6 +1,6 @@
 """The sentences on who is best in a single metric.
 
-They are the part of :mod:`bench.report.wording` that a :class:`Ranking` needs, which may not import reports.
+They are the part of :mod:`bench.report.sentences.wording` that a :class:`Ranking` needs, which may not import reports.
 """
 
 from __future__ import annotations

@@ -10,8 +10,8 @@ import math
 from collections.abc import Sequence
 from statistics import median
 
+from ..assessment.held_up import LONGEST, TAIL, TYPICAL, Delay, delays
 from ..metrics.catalog import LATENCY_COLUMNS, LONGEST_OUTAGE, OUTAGE, THROUGHPUT
-from ..stats.held_up import LONGEST, TAIL, TYPICAL, Delay, delays
 from ..trial import Result
 from ..trial.capacity import CAPACITY
 from .metrics import Measure, measure

@@ -9,13 +9,13 @@ from typing import NamedTuple
 from protocols.family import Family
 from protocols.risks import CRASH, FAILOVER, SEVERAL_CRASHES, Happened
 
+from ..assessment.judgement import LINEARIZABLE
 from ..checkers.harm import done
 from ..checkers.transactions import levels
 from ..checkers.weak import lattice
 from ..errors import UsageError
 from ..results.decision import Risk
 from ..results.grid import axis_title
-from ..stats.judgement import LINEARIZABLE
 from ..trial import Result, claims
 from ..trial.mutation import load_family
 from .cells import Group

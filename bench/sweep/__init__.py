@@ -8,8 +8,8 @@ A script declares a :class:`Sweep` and calls its :meth:`Sweep.main`::
         raise SystemExit(sweep.main())
 """
 
-from ..report.conclusions import ranking, remarks
-from ..report.saturation import curve, curve_panel, knees, settings
+from ..report.plotting.saturation import curve, curve_panel, knees, settings
+from ..report.sentences.conclusions import ranking, remarks
 from ..results.answer import Choice, Comparison, Metric, averaged, counted, number, shown, words
 from ..results.grid import Cell, describe
 from ..results.result import Conclusion, Counts, Options, Panel, SweepResult, observed

@@ -9,6 +9,7 @@ from dataclasses import replace
 
 import msgspec
 
+from ..assessment.machine import worth_repeating
 from ..errors import UsageError
 from ..execution.executor import Executor
 from ..execution.runner import Runner
@@ -20,7 +21,6 @@ from ..results.searches import asks_capacity, is_search, with_capacities
 from ..results.store import Description, Row, RunFolder, Search
 from ..stats.knee import Saturation
 from ..stats.looks import Precision
-from ..stats.machine import worth_repeating
 from ..trial.capacity import CAPACITY, MAX, RATE
 from ..trial.remedies import round_trips
 from ..units import plural

@@ -12,12 +12,8 @@ from dataclasses import dataclass
 
 import msgspec
 
-from ..metrics.overload import LEAST_EXCESS
-from ..platforms import usable_cores
-from ..results.grid import Cell, Point, listed, same
-from ..results.store import Search
-from ..stats.bias import harness_name
-from ..stats.bottleneck import (
+from ..assessment.bias import harness_name
+from ..assessment.bottleneck import (
     CONNECTIONS,
     GENERATOR,
     HARNESS,
@@ -27,6 +23,10 @@ from ..stats.bottleneck import (
     generator_saturated,
     harness_use,
 )
+from ..metrics.overload import LEAST_EXCESS
+from ..platforms import usable_cores
+from ..results.grid import Cell, Point, listed, same
+from ..results.store import Search
 from ..stats.knee import KneeSearch, rounded
 from ..summary.goals import Goal
 from ..summary.metrics import counts

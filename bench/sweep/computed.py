@@ -9,10 +9,10 @@ from typing import Any
 
 import msgspec
 
+from ..assessment.assess import failed
 from ..checkers.harm import total
 from ..checkers.verdict import merge
 from ..execution.worker import measured
-from ..stats.assess import failed
 from ..trial import Result, Trial
 from ..trial.collecting import collecting
 

@@ -86,7 +86,7 @@ def _execute(sweep: Sweep, options: Options, script: str, path: Path | None) -> 
     from ..compare.show import against, baseline
     from ..compare.sides import of_sweep, tolerances
     from ..report import render
-    from ..report.first_screen import opening
+    from ..report.pages.first_screen import opening
 
     stop_on_sigterm()
     if options.explain:

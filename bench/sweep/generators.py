@@ -8,7 +8,7 @@ from typing import NamedTuple
 import msgspec
 
 from .. import limits
-from ..stats.bottleneck import machines_of
+from ..assessment.bottleneck import machines_of
 from ..trial import Result, Trial
 from ..units import plural
 

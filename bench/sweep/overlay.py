@@ -11,7 +11,7 @@ import numpy as np
 from numpy.typing import ArrayLike
 
 from ..errors import UsageError
-from ..report.labels import as_typed
+from ..report.plotting.labels import as_typed
 from ..results.grid import Point, axis_title, describe, show, with_unit
 from ..results.result import Panel, SweepResult, check_metric, observed
 from ..stats.intervals import Interval, interval
@@ -172,7 +172,7 @@ def _draw(cells: Sequence[Compared], x: str, label: str, log: bool) -> Figure:
     from matplotlib.ticker import LogLocator, NullFormatter
 
     from ..report.plots import HEIGHT, INK, WIDTH, style
-    from ..report.scales import plain_number
+    from ..report.plotting.scales import plain_number
 
     values = list(dict.fromkeys(each.point[x] for each in cells))
     numbers = all(isinstance(value, (int, float, np.number)) and not isinstance(value, bool) for value in values)

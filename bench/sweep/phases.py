@@ -27,8 +27,8 @@ from ..execution.preloads import announcement
 from ..execution.recorder import Recorder
 from ..execution.runner import Budget, Runner, stop_on_sigterm
 from ..execution.worker import ENTRY, THEN, bundle_of
-from ..report.capacity import MARGIN, PROBES
 from ..report.libraries import imported_meanwhile
+from ..report.sentences.capacity import MARGIN, PROBES
 from ..results.evidence import EvidenceStore
 from ..results.grid import Build, Cell, Point, describe
 from ..results.lock import alone

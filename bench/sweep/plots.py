@@ -8,7 +8,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
 from ..errors import UsageError, unknown_name
-from ..report.conclusions import concluded
+from ..report.sentences.conclusions import concluded
 from ..results.files import warn_once
 from ..results.grid import resolve
 from ..results.result import Conclusion, SweepResult
@@ -25,7 +25,7 @@ EXAMPLE = "plots=[{'x': 'nodes', 'y': 'p99'}]"
 
 
 def conclusion_of(sweep: Sweep, result: SweepResult) -> tuple[Conclusion, str | None]:
-    """As :func:`bench.report.conclusions.concluded`, with the sweep's plots before those of its conclusion.
+    """As :func:`bench.report.sentences.conclusions.concluded`, with the sweep's plots before those of its conclusion.
 
     A plot that does not fit the trials is left out with a note. An override may have left its axis only one value.
     """

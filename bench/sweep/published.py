@@ -17,8 +17,8 @@ import msgspec
 
 from ..atomic import write_file
 from ..errors import UsageError
-from ..history.readers.text import json_text
-from ..report.basis import basis
+from ..files.text import json_text
+from ..report.sentences.basis import basis
 from ..results.bulk import BulkFiles, Lost
 from ..results.decision import Ruling
 from ..results.grid import Cell, axis_title, frozen

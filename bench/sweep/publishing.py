@@ -15,14 +15,14 @@ from typing import TYPE_CHECKING
 
 import msgspec
 
+from ..assessment.machine import worth_repeating
 from ..errors import UsageError, unknown_name
 from ..provenance import ROOT
-from ..report.conclusions import alike_by, recommended
+from ..report.sentences.conclusions import alike_by, recommended
 from ..results.grid import Cell, Point, calibrated, describe
 from ..results.repeats import MOST_REPEATS, key_of
 from ..results.result import Options, SweepResult
 from ..results.store import Description, Row, RunFolder
-from ..stats.machine import worth_repeating
 from ..trial import Trial
 from .digests import grid_digest, measure_digest, script_digest
 from .plots import conclusion_of
@@ -310,8 +310,8 @@ def write(publication: Publication, sweep: Sweep, folder: Path) -> None:
     Raises:
         UsageError: the conclusion or a plot fails, or the folder cannot be written to. It is then left as it was.
     """
+    from ..report.pages.publication import write_files
     from ..report.plotting.published import RECORD, PublishedPlot
-    from ..report.publication import write_files
 
     result, cells, trials = publication.result, publication.cells, publication.trials
     conclusion, problem = conclusion_of(sweep, result)

@@ -9,12 +9,12 @@ import math
 from collections.abc import Callable, Iterable, Sequence
 from typing import Generic
 
+from ..assessment.machine import worth_repeating
 from ..execution.plan import J, Plan
 from ..results.grid import Cell, listed
 from ..results.repeats import MOST_REPEATS
 from ..results.result import SweepResult
 from ..stats.contest import UNDECIDED
-from ..stats.machine import worth_repeating
 from ..summary import Decision, Group, summarize
 from ..summary.disturbance import disturbances_of
 from ..trial import Result

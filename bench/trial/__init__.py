@@ -372,7 +372,8 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
             they decide what is promised. None if nothing can be ruled out.
         events: (sim) turns executed.
         leader_changes: elections won after the first.
-        harness_bound: the floor, not the protocol, limited its messages; see :func:`bench.stats.assess.with_floor`.
+        harness_bound: the floor, not the protocol, limited its messages; see
+            :func:`bench.assessment.assess.with_floor`.
         projection: (ray) where separate machines would saturate.
         detection: quality of failure detection over the load after the warm-up, of protocols whose servers suspect each
             other.

@@ -224,7 +224,7 @@ class RelayBias(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Bias(msgspec.Struct, frozen=True, kw_only=True):
-    """What could have distorted a live run. Times in seconds; :mod:`bench.stats.bias` says when to look twice.
+    """What could have distorted a live run. Times in seconds; :mod:`bench.assessment.bias` says when to look twice.
 
     Attributes:
         generator_lateness_p50_s, generator_lateness_p99_s, generator_lateness_max_s: sent late (open loop).

@@ -10,9 +10,9 @@ from statistics import NormalDist
 import numpy as np
 
 from ..checkers.harm import WORDS as HARMS
-from ..report import wording
-from ..report.model import number_text, seconds_text
-from ..report.recommendation import outcome_noun, outcome_text
+from ..report.sentences import wording
+from ..report.sentences.recommendation import outcome_noun, outcome_text
+from ..report.tables.model import number_text, seconds_text
 from ..results.decision import Judgement
 from ..results.figure import LATENCIES
 from ..results.grid import listed as in_a_list

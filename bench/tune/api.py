@@ -17,8 +17,8 @@ from ..errors import EXIT_HARNESS, EXIT_VALID, EXIT_VIOLATION, worst_exit
 from ..execution.runner import stop_on_sigterm
 from ..literal import escaped_output
 from ..provenance import provenance
-from ..report import lost_hosts
-from ..report.reservations import reservations
+from ..report.sentences import lost_hosts
+from ..report.sentences.reservations import reservations
 from ..results import mirror
 from ..results.grid import axis_title, listed
 from ..results.lock import alone

@@ -10,7 +10,7 @@ import msgspec
 
 from ..report.benchmark import conditions
 from ..report.benchmark.table import scores_of
-from ..report.first_screen import Opening
+from ..report.pages.first_screen import Opening
 from ..report.plotting.defaults import timeline_plots
 from ..report.plotting.draw import panel
 from ..results.grid import UNUSED, Point, frozen

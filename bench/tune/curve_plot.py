@@ -9,9 +9,9 @@ from itertools import groupby
 from statistics import median
 from typing import TYPE_CHECKING, Any
 
-from ..report.labels import as_typed
-from ..report.phrases import capitalized
 from ..report.plots import INK, WIDTH, style
+from ..report.plotting.labels import as_typed
+from ..report.sentences.phrases import capitalized
 from ..results.grid import axis_title, listed, show
 from ..results.result import Panel
 from .curve import Curve

@@ -6,8 +6,8 @@ from pathlib import Path
 
 from ..atomic import write_file
 from ..errors import UsageError
-from ..report import markdown
-from ..report.downloads import frame_csv
+from ..report.pages import markdown
+from ..report.pages.downloads import frame_csv
 from ..report.render import draw_png
 from ..results import mirror
 from . import benchmark

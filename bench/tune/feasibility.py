@@ -6,9 +6,9 @@ import math
 from collections.abc import Sequence
 from dataclasses import replace
 
-from ..report.model import number_text, seconds_text
-from ..report.phrases import as_sentence
-from ..report.unresolved import open_text, pooled_text
+from ..report.sentences.phrases import as_sentence
+from ..report.sentences.unresolved import open_text, pooled_text
+from ..report.tables.model import number_text, seconds_text
 from ..stats.rare import MONTH_S, Lengths, Often, longer
 from ..summary import metrics as summary
 from ..summary.goals import MONTH, PERIODS, SHARE, Bound

@@ -9,8 +9,9 @@ from typing import Any
 
 from ..checkers.harm import WORDS as HARMS
 from ..errors import UsageError
-from ..report import earlier_answers, wording
-from ..report.model import number_text
+from ..report import earlier_answers
+from ..report.sentences import wording
+from ..report.tables.model import number_text
 from ..stats.rare import Lengths, longer
 from ..summary import goals
 from ..summary.goals import PERIODS, SHARE, Bound, Goal, share_text

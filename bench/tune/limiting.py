@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Sequence
 
-from ..report.recommendation import outcome_noun
+from ..report.sentences.recommendation import outcome_noun
 from ..results.grid import listed
 from ..units import plural
 from . import metrics

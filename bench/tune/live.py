@@ -15,9 +15,9 @@ import msgspec
 import numpy as np
 
 from ..errors import UsageError
-from ..history.readers.text import json_text
+from ..files.text import json_text
 from ..provenance import code_version, provenance
-from ..report import lost_hosts, sharing
+from ..report.sentences import lost_hosts, sharing
 from ..results.store import RunFolder
 from ..stats.significance import p_value
 from ..units import plural

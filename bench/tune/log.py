@@ -15,11 +15,11 @@ from typing import Any
 import msgspec
 
 from .. import limits
+from ..assessment.machine import worth_repeating
 from ..checkers import harm as harms
 from ..errors import UsageError
 from ..results.harmed import Harmed, unchecked
 from ..results.store import Row, RunFolder
-from ..stats.machine import worth_repeating
 from ..summary.metrics import Reading, counts, measure
 from ..trial import Result
 from ..trial.promises import failed, only_liveness

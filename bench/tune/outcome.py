@@ -11,8 +11,8 @@ import msgspec
 from .. import display
 from ..checkers.harm import Harm
 from ..errors import UsageError
-from ..history.readers.text import json_text
-from ..report.wording import MARKS
+from ..files.text import json_text
+from ..report.sentences.wording import MARKS
 from ..results.decision import Judgement
 from ..results.files import has_content, without_description
 from ..stats.contest import Form

@@ -12,13 +12,13 @@ from typing import Any
 import msgspec
 
 from ..checkers.harm import Harm
-from ..history.readers.text import json_text
+from ..files.text import json_text
 from ..report import earlier_answers
-from ..report.basis import basis
-from ..report.first_screen import Opening
-from ..report.model import Cell, Column, Table
-from ..report.recommendation import outcome_noun
+from ..report.pages.first_screen import Opening
 from ..report.render import deciding, draw, write_page
+from ..report.sentences.basis import basis
+from ..report.sentences.recommendation import outcome_noun
+from ..report.tables.model import Cell, Column, Table
 from ..report.templates import environment
 from ..results import mirror
 from ..results.answer import Choice, Comparison, Metric, Source, words

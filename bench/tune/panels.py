@@ -8,9 +8,9 @@ import textwrap
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
-from ..report.labels import as_typed
 from ..report.plots import INK, PAPER, WIDTH, style
-from ..report.scales import plain_number
+from ..report.plotting.labels import as_typed
+from ..report.plotting.scales import plain_number
 from ..results.grid import axis_title
 from ..results.result import Panel
 from .curve_plot import SPAN, curve_panels

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 
+from ..assessment.machine import worth_repeating
 from ..execution.plan import Job, Listed
 from ..stats.contest import UNDECIDED
-from ..stats.machine import worth_repeating
 from ..summary.disturbance import disturbances_of
 from ..summary.metrics import measure
 from ..sweep.race import Race, next_seeds, remaining_text

@@ -13,7 +13,7 @@ from typing import Any
 
 from ..errors import UsageError
 from ..metrics.sustained import MOST_UNSERVED, why_not_sustained
-from ..report.model import seconds_text
+from ..report.tables.model import seconds_text
 from ..results.figure import LATENCIES
 from ..stats.knee import KneeSearch
 from ..summary.metrics import UNSERVED

@@ -9,9 +9,9 @@ from typing import Any
 
 import msgspec
 
+from ..assessment.assess import failed
 from ..bundle.functions import find
 from ..execution.worker import signed
-from ..stats.assess import failed
 from ..trial import Result, Trial
 from .log import BEYOND, Number
 

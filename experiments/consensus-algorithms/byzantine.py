@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any
 
 import msgspec
 
+from bench.assessment.assess import assess
 from bench.errors import UsageError
 from bench.faults.spec import Byzantine
 from bench.history import OK
@@ -25,7 +26,6 @@ from bench.results.grid import listed
 from bench.runtime.sim.machine import Machine
 from bench.runtime.sim.run import Simulation
 from bench.runtime.sim.world import World
-from bench.stats.assess import assess
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import share_of
 from bench.sweep.panels import lines, pairs, tables

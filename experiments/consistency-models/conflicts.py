@@ -56,7 +56,7 @@ def _bars(df: pd.DataFrame, facets: dict[str, tuple[str, pd.DataFrame, float]], 
     """Side by side, for each (metric, trials, scale), a pair of bars per way: connected, and with the outage."""
     from matplotlib.figure import Figure
 
-    from bench.report.canvas import BLUE, ORANGE
+    from bench.report.drawings.canvas import BLUE, ORANGE
     from bench.report.plots import WIDTH
 
     ways = [way for way in WAYS if (df["way"] == way).any()]

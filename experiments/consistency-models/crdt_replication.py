@@ -100,7 +100,7 @@ def panel(df: pd.DataFrame, title: str, **labels: str) -> Panel:
         from matplotlib.figure import Figure
 
         from bench.report.plots import HEIGHT, INK, WIDTH
-        from bench.report.scales import plain_log
+        from bench.report.plotting.scales import plain_log
 
         figure = Figure(figsize=(WIDTH * 1.2, HEIGHT))
         for place, (column, name) in enumerate(labels.items()):

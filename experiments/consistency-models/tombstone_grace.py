@@ -95,7 +95,7 @@ def draw(df: pd.DataFrame) -> Figure:
     """Harm of both sorts, and the cost. A colour is a grace period, and a dashed line rejoins empty."""
     from matplotlib.figure import Figure
 
-    from bench.report.canvas import COLOURS
+    from bench.report.drawings.canvas import COLOURS
     from bench.report.plots import HEIGHT, INK, WIDTH
 
     figure = Figure(figsize=(WIDTH * 1.3, HEIGHT))

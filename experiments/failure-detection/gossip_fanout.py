@@ -176,7 +176,7 @@ def price(means: pd.DataFrame) -> Panel:
         from matplotlib.figure import Figure
 
         from bench.report.plots import INK, style
-        from bench.report.scales import plain_log
+        from bench.report.plotting.scales import plain_log
 
         x = np.linspace(0.02, 5, 100)
         known = [PUBLISHED[place] for place in means.index if place in PUBLISHED]

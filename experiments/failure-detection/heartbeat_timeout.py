@@ -98,7 +98,7 @@ def trade_off(df: pd.DataFrame) -> Panel:
         from matplotlib.lines import Line2D
 
         from bench.report.plots import INK, PAPER, style
-        from bench.report.scales import plain_log
+        from bench.report.plotting.scales import plain_log
 
         cells = df.groupby(["detector", "network"]).agg({"detection_s": "median", "mistakes": "mean"}).reset_index()
         with style() as palette:

@@ -101,7 +101,7 @@ def panel(df: pd.DataFrame) -> Panel:
         from matplotlib.figure import Figure
 
         from bench.report.plots import INK, style
-        from bench.report.scales import plain_log
+        from bench.report.plotting.scales import plain_log
 
         with style() as palette:
             figure = Figure(figsize=(5.4, 5.6))

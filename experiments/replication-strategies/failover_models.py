@@ -148,7 +148,7 @@ def _table(df: pd.DataFrame) -> Comparison:
 
 
 def _against(axes: Axes, df: pd.DataFrame, metric: str, label: str, least: float) -> None:
-    from bench.report.canvas import COLOURS, FAINT, RULE
+    from bench.report.drawings.canvas import COLOURS, FAINT, RULE
 
     top = 1.1 * max(least, df[metric].max(), df[f"{metric}_real"].max())
     ends = [0, top]
@@ -168,7 +168,7 @@ def _plot(df: pd.DataFrame) -> Panel:
         from matplotlib.figure import Figure
         from matplotlib.lines import Line2D
 
-        from bench.report.canvas import COLOURS, FAINT, INK
+        from bench.report.drawings.canvas import COLOURS, FAINT, INK
         from bench.report.plots import HEIGHT, WIDTH
 
         figure = Figure(figsize=(WIDTH * 1.3, HEIGHT * 1.2))

@@ -102,7 +102,7 @@ def _trade_off(df: pd.DataFrame) -> Panel:
     def draw() -> Figure:
         from matplotlib.figure import Figure
 
-        from bench.report.canvas import COLOURS
+        from bench.report.drawings.canvas import COLOURS
         from bench.report.plots import HEIGHT, WIDTH
 
         figure = Figure(figsize=(WIDTH * 1.15, HEIGHT))

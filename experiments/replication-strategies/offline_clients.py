@@ -15,6 +15,7 @@ from typing import Any
 
 import pandas as pd
 
+from bench.assessment.judgement import harm_of
 from bench.errors import UsageError
 from bench.faults.spec import Cut
 from bench.network import Constant, Network
@@ -22,7 +23,6 @@ from bench.results.answer import shown
 from bench.results.grid import listed
 from bench.run import prepare
 from bench.runtime.sim.run import simulate
-from bench.stats.judgement import harm_of
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.panels import lines

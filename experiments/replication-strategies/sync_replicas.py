@@ -122,7 +122,7 @@ def _bars(means: pd.DataFrame, title: str, caption: str) -> Panel:
     def draw() -> Figure:
         from matplotlib.figure import Figure
 
-        from bench.report.canvas import COLOURS, GREEN
+        from bench.report.drawings.canvas import COLOURS, GREEN
         from bench.report.plots import WIDTH
 
         figure = Figure(figsize=(WIDTH * 1.15, 1.1 + 0.24 * len(means)))

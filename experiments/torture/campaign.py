@@ -40,7 +40,7 @@ def _faults(df: pd.DataFrame) -> Figure:
     from matplotlib.figure import Figure
 
     from bench.report.plots import WIDTH, style
-    from bench.report.scales import plain_log
+    from bench.report.plotting.scales import plain_log
 
     faults = df["injected"].dropna().clip(lower=1)
     with style() as palette:

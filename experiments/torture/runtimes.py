@@ -234,7 +234,7 @@ def panel(pairs: Sequence[Pair]) -> Panel:
 def scatter(axes: Axes, pairs: Sequence[Pair], palette: Sequence[Any]) -> None:
     """The points, their ranges and the diagonal."""
     from bench.report.plots import INK, PAPER
-    from bench.report.scales import plain_log
+    from bench.report.plotting.scales import plain_log
 
     values = [each.value * 1e3 for pair in pairs for each in (pair.simulated, pair.measured)]
     limits = (min(values) / 1.4, max(values) * 1.4)

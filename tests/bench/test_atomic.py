@@ -20,7 +20,7 @@ from bench.report.render import write_page
 IN_PLACE = re.compile(r"(?<!formatter)(?<!\btext)\.write_(text|bytes)\(|open\([^)]*\"wb?\"|shutil\.copyfile\(")
 WRITE_NEW_FILES = (
     "atomic.py", "advisor/questions/describe.py", "advisor/serve/jobs.py", "bundle/programs.py", "history/storage.py",
-    "hunt/strength/worker.py", "refresh/site.py", "report/publication.py", "results/mirror.py", "runtime/ray/",
+    "hunt/strength/worker.py", "refresh/site.py", "report/pages/publication.py", "results/mirror.py", "runtime/ray/",
     "systems/",
 )  # fmt: skip
 """These write to streams, to temporary folders, or to files that grow while a trial runs."""

@@ -10,7 +10,7 @@ from bench.checkers.verdict import Verdict
 from bench.cli.violation import drawn
 from bench.faults.spec import Crash
 from bench.hunt.shrink.oracle import run_against
-from bench.report.evidence import columns, violation_svg
+from bench.report.drawings.evidence import columns, violation_svg
 from bench.run import run_trial
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord, moment

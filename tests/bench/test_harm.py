@@ -13,12 +13,12 @@ from click.testing import CliRunner
 
 import bench
 from bench import plugins
+from bench.assessment.assess import assess
 from bench.checkers.harm import done
 from bench.cli import main
 from bench.history.emitted import STORED
 from bench.run import prepare
 from bench.runtime.sim.run import Simulation
-from bench.stats.assess import assess
 from protocols.locking import lockless, setnx
 from protocols.locking.lockless.messages import Store
 

@@ -6,7 +6,7 @@ from click.testing import CliRunner
 
 import bench
 from bench.cli import main
-from bench.report.single_trial import fault_table
+from bench.report.sentences.single_trial import fault_table
 from bench.run import run_trial
 
 BUSY, IDLE = "isolate n1 at 100ms for 400ms", "cut c1-c2 at 100ms for 400ms"

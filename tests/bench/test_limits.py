@@ -23,10 +23,11 @@ import bench
 from bench import limits
 from bench.cli import main
 from bench.errors import UsageError
-from bench.history import unpacking
+from bench.files import unpacking
+from bench.files.text import json_text
 from bench.history.parquet import read_table
 from bench.history.readers import read
-from bench.history.readers.text import Source, json_text
+from bench.history.readers.source import Source
 from bench.history.storage import HistoryWriter, read_history
 from bench.hunt.scenario import Scenario
 from bench.hunt.strength import harmless

@@ -21,7 +21,8 @@ from bench.cli import main
 from bench.console import Console
 from bench.literal import escaped_output, from_cell, print_json, to_cell, to_csv
 from bench.network.measured import network_of
-from bench.report import downloads, plots
+from bench.report import plots
+from bench.report.pages import downloads
 from bench.report.render import draw as draw_panels
 from bench.results.result import Panel
 from bench.runtime.measure import files

@@ -13,7 +13,7 @@ from bench.cli import main
 from bench.cli.summary import verdict_line
 from bench.metrics.catalog import FELL_BEHIND
 from bench.metrics.sustained import why_not_sustained
-from bench.report.first_screen import opening
+from bench.report.pages.first_screen import opening
 from bench.trial import Result
 
 from .schedules import PATIENT

@@ -13,7 +13,7 @@ from typing import Any
 import pytest
 
 import bench
-from bench.report.capacity import doubts
+from bench.report.sentences.capacity import doubts
 from bench.sweep import SweepResult
 from bench.sweep.capacity import RESOLUTION
 from tests.effort import amount

@@ -15,8 +15,8 @@ from bench import plugins
 from bench.cli.axes import Subject
 from bench.cli.build import RunOptions
 from bench.errors import UsageError
-from bench.report.schedule import remarks
-from bench.report.setup import asked, differing_loads
+from bench.report.sentences.schedule import remarks
+from bench.report.sentences.setup import asked, differing_loads
 from bench.run import run_trial
 from bench.runtime.ignored import Setup, warnings_for
 from bench.trial import Result, Trial

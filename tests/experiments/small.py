@@ -10,7 +10,7 @@ from typing import Any
 
 from bench.execution.worker import run_one
 from bench.provenance import ROOT
-from bench.report import conclusions
+from bench.report.sentences import conclusions
 from bench.results.answer import sentences
 from bench.sweep import Conclusion, Description, Row, Sweep, SweepResult
 

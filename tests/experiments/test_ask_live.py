@@ -28,7 +28,7 @@ from bench.advisor.questions.subjects import (
 from bench.advisor.questions.subjects import failover_timers as timers
 from bench.advisor.questions.subjects.primaries import packed
 from bench.faults.spec import Cut
-from bench.report.answer import page
+from bench.report.pages.answer import page
 from bench.systems import description_of, system_named
 from bench.systems.etcd.system import EtcdSettings
 from bench.trial import Trial

@@ -10,7 +10,7 @@ import pytest
 
 from bench.execution.worker import measured
 from bench.provenance import ROOT
-from bench.report.conclusions import recommended
+from bench.report.sentences.conclusions import recommended
 from bench.summary.goals import goal_of
 from bench.sweep import Conclusion, Row
 from bench.trial import Harm

@@ -14,8 +14,8 @@ import pandas as pd
 import pytest
 
 from bench.provenance import ROOT
-from bench.report import conclusions
-from bench.report.conclusions import recommended
+from bench.report.sentences import conclusions
+from bench.report.sentences.conclusions import recommended
 from bench.run import run_trial
 from bench.sweep import Conclusion, Row, SweepResult
 from bench.trial import Trial

@@ -8,9 +8,9 @@ from typing import Any
 
 import pytest
 
+from bench.assessment.assess import failed
 from bench.errors import UsageError
 from bench.results.result import observed_value
-from bench.stats.assess import failed
 from bench.sweep import Options
 from bench.sweep.lockless import through_a_pause
 from tests.bench.summary.made import unmet

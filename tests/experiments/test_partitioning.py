@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from bench.report.conclusions import recommended
+from bench.report.sentences.conclusions import recommended
 from tests.experiments import small
 
 

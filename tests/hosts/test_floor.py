@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from bench.report.live import floor_table
+from bench.report.sentences.live import floor_table
 from bench.sweep import SweepResult
 
 from . import three_hosts

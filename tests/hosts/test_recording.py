@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from bench import make_trial
-from bench.report.live_scene import live_scene
+from bench.report.drawings.live_scene import live_scene
 
 from . import Hosts, trials
 

@@ -13,7 +13,7 @@ import psutil
 import pytest
 
 from bench.errors import EXIT_HARNESS
-from bench.report.first_screen import opening
+from bench.report.pages.first_screen import opening
 from bench.sweep import SweepResult
 
 from . import Hosts, three_hosts
@@ -87,7 +87,7 @@ def test_a_cluster_that_is_too_small_is_waited_for_once(roomy: Hosts, tmp_path: 
 
 HOLDS = """
 import ray, bench
-from bench.stats.bias import doubts
+from bench.assessment.bias import doubts
 ray.init("auto")
 group = ray.util.placement_group([{"CPU": 1}] * 6)
 ray.get(group.ready())

@@ -8,7 +8,7 @@ from random import Random
 import pytest
 
 import bench
-from bench.report.differences import differences
+from bench.report.sentences.differences import differences
 from protocols.caller import Call, Caller
 from protocols.node import MILLISECOND as MS
 from protocols.node import Context, Message, Ok, on, on_request

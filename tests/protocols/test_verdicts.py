@@ -14,13 +14,14 @@ import msgspec
 import pytest
 from click.testing import CliRunner
 
+from bench.assessment.assess import assess, promised
+from bench.assessment.judgement import harm_of
 from bench.checkers.table import model_named
-from bench.cli import main, store
+from bench.cli import main
 from bench.faults.spec import Crash, FaultRecord
 from bench.hunt.torture import torture
+from bench.results import single_runs
 from bench.run import prepare, run_trial
-from bench.stats.assess import assess, promised
-from bench.stats.judgement import harm_of
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord, events_of, moment
 from bench.workload.loads import other_mixes, served
@@ -69,24 +70,25 @@ def _mistakes() -> list[Any]:
 def assert_check_agrees(result: Result, record: RunRecord, folder: Path) -> None:
     """With all files; without the result; and with nothing but the trial, the history and the events."""
     assert {name for name, word in result.checks.items() if word == "valid"} <= result.examined.keys()
-    (folder / store.TRIAL).write_bytes(msgspec.json.encode(result.spec))
-    store.keep(result, record.history, folder, record)
-    for gone in (None, store.RESULT, store.OBSERVED):
+    (folder / single_runs.TRIAL).write_bytes(msgspec.json.encode(result.spec))
+    single_runs.keep(result, record.history, folder, record)
+    for gone in (None, single_runs.RESULT, single_runs.OBSERVED):
         if gone is not None:
             (folder / gone).unlink()
         ran = CliRunner().invoke(main, ["check", str(folder), "--json"])
         found = json.loads(ran.stdout)
         shown = harm_of(result.spec, prepare(result.spec)[0], record.history, lambda: events_of(record))
-        assert found["harm"] == msgspec.to_builtins(shown if gone == store.OBSERVED else result.harm)
-        happened = None if gone == store.OBSERVED else result.happened
+        assert found["harm"] == msgspec.to_builtins(shown if gone == single_runs.OBSERVED else result.harm)
+        happened = None if gone == single_runs.OBSERVED else result.happened
         models = promised(result.spec, prepare(result.spec)[0], happened)
-        if not record.emitted and gone != store.OBSERVED:  # No events were stored, so the recorded verdict stands.
+        # No events were stored, so the recorded verdict stands.
+        if not record.emitted and gone != single_runs.OBSERVED:
             models = tuple(model for model in models if model_named(model).kind != "events")
         assert found["models"] == list(models)
         computed = {each["name"]: each["verdict"] for each in found["checks"]}
         assert len(found["checks"]) + len(found["not_applicable"]) >= len(found["models"])
         assert computed == {name: result.checks[name] for name in computed}
-        if gone != store.OBSERVED:
+        if gone != single_runs.OBSERVED:
             assert computed | {each["name"]: each["verdict"] for each in found["recorded"]} == result.checks
             assert found["not_applicable"] == result.not_applicable
             assert (ran.exit_code, found["harm_reason"]) == (result.exit_code(), result.harm_reason)

@@ -17,11 +17,11 @@ from ...atomic import write_file
 from ...errors import UsageError
 from ...platforms import require_linux
 from ...provenance import provenance
-from ...report.answer import PLOT, load, page
-from ...report.index import is_run
+from ...report.pages.answer import PLOT, load, page
 from ...report.render import draw, draw_png
 from ...results.answer import ANSWER, Answer, Given
 from ...results.files import check_ours, has_content
+from ...results.single_runs import is_run
 from ...results.terminal import wrapped_text
 from ...sweep.preparing import default_folder
 from . import catalog, wording

@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from ...report.canvas import BLUE, COLOURS, GREEN, RED
+from ...report.drawings.canvas import BLUE, COLOURS, GREEN, RED
 from ...report.plots import HEIGHT, INK, PAPER, WIDTH
 from ...results.answer import Metric, shown
 

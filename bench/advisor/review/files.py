@@ -15,7 +15,7 @@ from pathlib import Path
 from ... import limits
 from ...durations.contents import Contents, contents_of
 from ...errors import UsageError
-from ...history.readers.text import decoded
+from ...files.text import decoded
 from . import dialects, formats, manifests, syntax, templates, unread
 from .formats import Format
 from .keys import KEYS, Key

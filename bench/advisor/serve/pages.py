@@ -8,9 +8,9 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-from ...report import answer
-from ...report.index import Entry
-from ...report.serving import policy_for
+from ...report.pages import answer
+from ...report.pages.index import Entry
+from ...report.pages.serving import policy_for
 from ...results.answer import LOOKS
 from ...units import plural
 from ..questions import messages

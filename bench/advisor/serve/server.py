@@ -1,4 +1,4 @@
-"""The addresses of the forms, added to those of :mod:`bench.report.serving`, whose guards hold for them too.
+"""The addresses of the forms, added to those of :mod:`bench.report.pages.serving`, whose guards hold for them too.
 
 ======================== ====== =============================================================
 ``/``                    GET    the questions and the runs
@@ -29,7 +29,7 @@ import msgspec
 
 from ...errors import UsageError
 from ...limits import MIB
-from ...report.serving import HTML, Handler, Refused, Server, Site
+from ...report.pages.serving import HTML, Handler, Refused, Server, Site
 from ..questions import catalog
 from ..questions.question import Question
 from . import pages
@@ -182,7 +182,7 @@ class AskingServer(Server):
     """
 
     def __init__(self, site: Site, port: int, bounds: Bounds | None = None) -> None:
-        """See :class:`bench.report.serving.Server`."""
+        """See :class:`bench.report.pages.serving.Server`."""
         self.bounds = bounds or Bounds()
         self.jobs = Jobs(site.root, self.bounds)
         self.names = tuple(catalog.paths())

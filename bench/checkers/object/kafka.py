@@ -36,7 +36,7 @@ from typing import Any, NamedTuple
 
 from ...history.history import FAIL, INFO, OK
 from ...history.operations import MISSING, Operation
-from ...history.readers.names import extra, is_marked
+from ...history.readers.extras import extra, is_marked
 from ...units import plural
 from ..shapes import are_log_steps
 from ..verdict import Verdict

@@ -16,9 +16,9 @@ from itertools import pairwise
 
 from msgspec.structs import replace
 
+from ...files import names
 from ...history.history import FAIL, OK
 from ...history.operations import Operation
-from ...history.readers import names
 from ...units import plural
 from ..verdict import Verdict
 from . import models, sequential

@@ -22,7 +22,7 @@ from typing import NamedTuple
 from ...history.history import OK
 from ...history.operations import Operation
 from ...history.readers.etcd import Request, Response, Result, Step
-from ...history.readers.names import extra
+from ...history.readers.extras import extra
 from ..verdict import Verdict
 from .findings import Findings
 

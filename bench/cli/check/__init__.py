@@ -154,7 +154,7 @@ def command(
     from ...checkers.recorded import AUTO
     from ...checkers.registry import model_named
     from ...errors import UsageError
-    from .. import store
+    from ...results.files import check_writable
     from . import output
     from .histories import Request, check
 
@@ -175,7 +175,7 @@ def command(
             raise UsageError(f"--html draws one history, and {len(more) + 1} were given")
         return output.print_several((history, *more), request, as_json=as_json)
     if html is not None:
-        store.check_writable(Path(html), Path(history))
+        check_writable(Path(html), Path(history))
     outcome = check(history, request, lambda note: click.echo(f"note: {note}", err=True))
     drawn = False
     try:

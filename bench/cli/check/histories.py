@@ -14,7 +14,7 @@ from ...checkers.recorded import judge_recorded
 from ...checkers.table import model_named
 from ...errors import EXIT_THRESHOLD, EXIT_UNKNOWN, EXIT_VALID, EXIT_VIOLATION, UsageError
 from ...history.readers import Recorded, folders, read
-from .. import store
+from ...results import single_runs
 from .runs import Rechecked, StoredRun, stored_run
 
 
@@ -74,7 +74,7 @@ def check(name: str, request: Request, note: Callable[[str], None]) -> Outcome:
     model, options = request.model, request.options
     of_events = model is not None and model_named(model).kind == "events"
     foreign = Path(name).is_file() or _is_foreign(name)
-    path = Path(name) if foreign else store.find_events(name) if of_events else store.find_history(name)
+    path = Path(name) if foreign else single_runs.find_events(name) if of_events else single_runs.find_history(name)
     with _without_collector():
         recorded = read(
             path, request.format, encoding=request.encoding, time_unit=request.time_unit, packed=True,
@@ -85,7 +85,7 @@ def check(name: str, request: Request, note: Callable[[str], None]) -> Outcome:
     if model is not None and not request.with_harm:
         run = None
     elif of_events and request.fail_on_harm and not foreign:
-        run = stored_run(name, path, read(store.find_history(name)).history)
+        run = stored_run(name, path, read(single_runs.find_history(name)).history)
     else:
         run = stored_run(name, path, recorded.history)
     if request.fail_on_harm and (run is None or run.family is None):
@@ -123,7 +123,7 @@ def _without_collector() -> Iterator[None]:
 def _is_foreign(name: str) -> bool:
     """Whether it is a folder that another test tool left."""
     folder = Path(name)
-    if not name.strip() or not folder.is_dir() or any(folder.glob(f"{store.HISTORY}*")):
+    if not name.strip() or not folder.is_dir() or any(folder.glob(f"{single_runs.HISTORY}*")):
         return False
     return folders.report_of(folder) is not None or folders.locate(folder) is not None
 

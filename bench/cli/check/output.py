@@ -19,21 +19,21 @@ from ...checkers.table import model_named
 from ...checkers.verdict import DID_NOT_APPLY, Verdict, inapplicable, not_applicable
 from ...errors import EXIT_USAGE, EXIT_VIOLATION, UsageError, worst_exit
 from ...history.readers import Recorded, read
+from ...results import single_runs
 from ...trial.promises import caveat
 from ...units import plural
-from .. import store
 from .histories import Outcome, Request, check
 from .runs import Rechecked
 
 
 def draw(page: Path, outcome: Outcome, budget_s: float) -> None:
     """Write the page of ``--html``."""
-    from ...report.checked import write_page
+    from ...report.pages.checked import write_page
 
     name, verdicts = drawn(outcome.found)
     shown = outcome.recorded
     if outcome.as_run and model_named(name).kind == "events":
-        shown = read(store.find_events(outcome.name))
+        shown = read(single_runs.find_events(outcome.name))
     seen = replace(shown, history=shaped(shown.history, name, shown.path))
     write_page(page, seen, name, verdicts, outcome.options, budget_s, harm=outcome.harm, harm_reason=outcome.reason)
 

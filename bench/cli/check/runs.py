@@ -11,20 +11,20 @@ import msgspec
 
 from protocols.family import Family
 
+from ...assessment import machine
+from ...assessment.assess import by_name, vacuous
+from ...assessment.judgement import harm_of, verdicts_of
 from ...checkers.harm import Harms, total
 from ...checkers.table import model_named
 from ...checkers.verdict import Verdict, Word, merge
 from ...errors import UsageError
+from ...files.text import json_text
 from ...history import History
 from ...history.emitted import STORED, Events
 from ...history.readers import read
-from ...history.readers.text import json_text
-from ...stats import machine
-from ...stats.assess import by_name, vacuous
-from ...stats.judgement import harm_of, verdicts_of
+from ...results import single_runs
 from ...trial import Result, Trial, claims
 from ...trial.mutation import load_family
-from .. import store
 
 
 @dataclass(frozen=True)
@@ -64,7 +64,7 @@ class StoredRun:
     def __init__(self, folder: Path, history: History) -> None:
         self.folder = folder
         self.history = history
-        stored = store.load(str(folder))
+        stored = single_runs.load(str(folder))
         self.trial: Trial = stored.trial
         self.result: Result | None = stored.result
 
@@ -86,13 +86,13 @@ class StoredRun:
         return found
 
     @cached_property
-    def observed(self) -> store.Observed | None:
+    def observed(self) -> single_runs.Observed | None:
         """What the run found beside its history and events; None if it did not end."""
         if self.result is not None:
-            return store.observed(self.result)
-        path = self.folder / store.OBSERVED
+            return single_runs.observed(self.result)
+        path = self.folder / single_runs.OBSERVED
         try:
-            return msgspec.json.decode(json_text(path), type=store.Observed) if path.is_file() else None
+            return msgspec.json.decode(json_text(path), type=single_runs.Observed) if path.is_file() else None
         except msgspec.DecodeError as error:
             raise UsageError(f"{path} is not what a run wrote: {error}") from None
 
@@ -149,5 +149,6 @@ class StoredRun:
 
 def stored_run(name: str, path: Path, history: object) -> StoredRun | None:
     """The run that ``name`` means, whose history was read from ``path``; None if it means a file, or has no trial."""
-    is_run = not Path(name).is_file() and any((path.parent / each).is_file() for each in (store.RESULT, store.TRIAL))
+    described = any((path.parent / each).is_file() for each in (single_runs.RESULT, single_runs.TRIAL))
+    is_run = described and not Path(name).is_file()
     return StoredRun(path.parent, history) if is_run and isinstance(history, History) else None

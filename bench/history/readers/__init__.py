@@ -16,11 +16,12 @@ from typing import Any, Final
 
 from ... import limits
 from ...errors import UsageError, unknown_name
+from ...files.text import COMMENTS
 from ..emitted import Events
 from ..history import History
 from ..operations import Operation
 from ..transactions import Transactions
-from .text import COMMENTS, InSeconds, Reading, Source
+from .source import InSeconds, Reading, Source
 
 Read = History | Sequence[Operation] | Transactions
 

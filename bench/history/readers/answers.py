@@ -5,9 +5,9 @@ from __future__ import annotations
 import re
 from typing import Any, Final
 
-from . import names
-from .decimals import whole
-from .text import Source
+from ...files import names
+from ...files.decimals import whole
+from .source import Source
 
 _GRANTS: Final = names.OK_WORDS | {
     "t", "y", "granted", "acquired", "obtained", "got", "won", "released", "unlocked", "renewed", "extended",

@@ -14,7 +14,7 @@ from ..history import OK
 from ..transactions import READ, WRITE, Transactions
 from .events import shown
 from .micro import Builder
-from .text import Source
+from .source import Source
 
 _STEP = re.compile(r"([rw])\s+(\d{1,18})\s+(\d{1,18})")
 _RULE = re.compile(r"-+|=+")

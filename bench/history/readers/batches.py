@@ -13,11 +13,12 @@ import msgspec
 import numpy as np
 
 from ...errors import UsageError
+from ...files.text import COMMENTS
 from ...limits import is_too_deep
 from ..history import IntColumn
 from . import edn, jsonl
 from .recording import Line, function_of
-from .text import COMMENTS, Source
+from .source import Source
 
 _PIECE: Final = 1 << 16
 """Bytes in a batch: few enough that its objects stay in the processor's cache."""

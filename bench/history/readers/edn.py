@@ -14,12 +14,12 @@ from typing import Any, Final
 
 import msgspec
 
+from ...files.names import object_in, unplaced
 from ...limits import NESTING
 from ..operations import Operation
 from .events import OUTCOME, shown
-from .names import object_in, unplaced
 from .recording import Line, Recording
-from .text import Source
+from .source import Source
 
 _TOKEN: Final = re.compile(
     r"""(?:[\s,]|;[^\n]*+)*+  # nothing; possessive, or what a comment says would be read

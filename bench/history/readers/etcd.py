@@ -15,7 +15,7 @@ from msgspec.structs import replace
 
 from ..history import INFO, NEVER, OK
 from ..operations import MISSING, Operation
-from .text import Source
+from .source import Source
 
 FUNCTION: Final = "etcd"
 _REQUESTS: Final = frozenset({"Range", "Txn", "LeaseGrant", "LeaseRevoke", "Compact", "Defragment"})

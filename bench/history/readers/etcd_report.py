@@ -7,7 +7,7 @@ from msgspec.structs import replace
 from ...errors import UsageError
 from ..operations import Operation
 from . import etcd, folders, operations
-from .text import Source
+from .source import Source
 
 
 def read(source: Source) -> tuple[list[Operation], bool]:

@@ -19,9 +19,9 @@ from pathlib import Path
 from typing import Any, Final
 
 from ...errors import UsageError
+from ...files.text import refuse
 from ..history import FAIL, INFO, NEVER, OK
 from ..operations import MISSING, Operation
-from .text import refuse
 
 __all__ = ["LARGEST", "OBSERVING", "OUTCOME", "Paired", "refuse", "shown"]
 

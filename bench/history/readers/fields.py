@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from . import names
+from ...files import names
 from .events import LARGEST, shown
 from .recording import nanoseconds, numeric
-from .text import Source
+from .source import Source
 
 Roles = Mapping[str, tuple[str | None, int | None]]
 """Name of a column -> what it holds, and ns in the unit of its name."""

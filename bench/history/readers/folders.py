@@ -9,7 +9,7 @@ from typing import Final, NamedTuple
 
 from ...errors import UsageError
 from . import edn
-from .text import Source
+from .source import Source
 
 _HISTORIES: Final = ("history.edn", "history.jsonl", "history.json", "jepsen.log", "history.txt")
 """The best first: ``history.edn`` has times and marks, ``jepsen.log`` times, ``history.txt`` neither."""

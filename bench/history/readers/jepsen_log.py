@@ -23,7 +23,7 @@ from ..operations import MISSING, Operation
 from . import edn
 from .events import Paired, shown
 from .recording import finished, nanoseconds
-from .text import Source
+from .source import Source
 
 _LOGGER = r".*?\bjepsen\.[\w.$-]+(?:\s*[:-])?\s+"
 _LINE = re.compile(rf"({_LOGGER})?(\d{{1,18}}|:nemesis)\s+:(invoke|ok|fail|info)\s+:(\S+)\s*(.*)", re.DOTALL)

@@ -12,11 +12,11 @@ from typing import Any, Final
 import msgspec
 from msgspec import UnsetType
 
+from ...files import names
 from ..operations import Operation
-from . import names
 from .objects import objects, why
 from .recording import Line, Recording
-from .text import Source
+from .source import Source
 
 
 class _Usual(Line, forbid_unknown_fields=True):

@@ -15,7 +15,7 @@ from ..history import FAIL, OK
 from ..operations import Operation
 from .answers import granted
 from .events import shown
-from .text import Source
+from .source import Source
 
 _OWNER: Final = re.compile(r"(?:node|client|worker|pod|proc|process|owner|holder|host|thread|[ncpw])(?:[-_ ]\w+|\d+)")
 

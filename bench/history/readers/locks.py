@@ -33,14 +33,14 @@ from typing import Any, Final
 from msgspec.structs import replace
 
 from ...errors import UsageError
+from ...files import names
+from ...files.decimals import whole
 from ..history import FAIL, INFO, NEVER, OK
 from ..operations import MISSING, Operation
-from . import names
 from .answers import granted, is_error
-from .decimals import whole
 from .events import shown
 from .lock_values import Call, place_values
-from .text import Reading, Source
+from .source import Reading, Source
 
 _FIELDS: Final = {
     "name": "lock lockname lockid lockkey lockpath mutex mutexname leasename lockfile name path resourcename",

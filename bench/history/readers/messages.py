@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from typing import Final
 
-from . import names
-from .decimals import whole
+from ...files import names
+from ...files.decimals import whole
 from .events import shown
 from .fields import Fields
-from .text import Source
+from .source import Source
 
 _FUNCTIONS: Final = {
     "send": "send", "produce": "send", "publish": "send", "poll": "poll", "consume": "poll", "fetch": "poll",

@@ -12,7 +12,7 @@ from protocols.events import EVENTS
 from ..emitted import BOOTED, CRASHED, ENDED, STORED, Emitted, Events
 from .events import LARGEST, shown
 from .objects import objects
-from .text import Source
+from .source import Source
 
 _NEEDED = {"at", "node", "name"}
 _KNOWN = {BOOTED, CRASHED, ENDED, *(kind.__name__ for kind in EVENTS)}

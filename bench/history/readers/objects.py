@@ -11,7 +11,7 @@ from typing import Any, Final
 import msgspec
 
 from ...limits import is_too_deep, too_deep
-from .text import Source
+from .source import Source
 
 _BETWEEN = re.compile(r"[\s,\x1e]*")
 """Two objects; the last character is the separator of RFC 7464."""

@@ -2,8 +2,9 @@
 
 Rows of CSV with a header, or objects of JSON, a line each or in an array. Porcupine's ``Operation`` is one:
 ``{"ClientId": 0, "Input": {"Op": "put", "Key": "x", "Value": "a"}, "Call": 0, "Output": {"Value": ""}, "Return": 10}``.
-Names of columns and functions are taken as people choose them (:mod:`.names`); what etcd's robustness tests ask is read
-by :mod:`.etcd`. A table with a row for the begin of an operation and one for its end is read like Jepsen's events.
+Names of columns and functions are taken as people choose them (:mod:`bench.files.names`); what etcd's robustness tests
+ask is read by :mod:`.etcd`. A table with a row for the begin of an operation and one for its end is read like Jepsen's
+events.
 """
 
 from __future__ import annotations
@@ -18,16 +19,17 @@ from typing import Any, Final
 import msgspec
 
 from ...errors import UsageError
+from ...files import names
+from ...files.decimals import whole
 from ..history import FAIL, INFO, NEVER, OK
 from ..operations import MISSING, Operation
-from . import answers, etcd, messages, names, table
-from .decimals import whole
+from . import answers, etcd, messages, table
 from .events import shown
 from .fields import Fields, Roles, fields_of
 from .jsonl import frozen
 from .objects import objects
 from .recording import Line, Recording, finished, note_short, numbered
-from .text import Reading, Source
+from .source import Reading, Source
 from .unread import ASKS, check_unread, set_aside
 
 _ANSWERED: Final = frozenset({"contains", "fetch-add", "cas", "acquire", "renew", "release", etcd.FUNCTION})

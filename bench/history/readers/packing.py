@@ -32,7 +32,7 @@ from ..packed import NONE, STEPS, UNTOLD, Packed, PackedRegisters, PackedTransac
 from .batches import Irregular, batches
 from .events import LARGEST, OUTCOME
 from .recording import note_span
-from .text import Source
+from .source import Source
 
 FORMATS: Final = ("jsonl", "edn")
 _INVOKE: Final = 3

@@ -22,7 +22,7 @@ from ..history import FAIL, OK
 from ..transactions import READ, WRITE, Transactions
 from .events import shown
 from .micro import Builder
-from .text import Source
+from .source import Source
 
 _STEP = re.compile(r"([rw])\(\s*(\d{1,18})\s*,\s*(\d{1,18})\s*,\s*(\d{1,18})\s*,\s*(-1|\d{1,18})\s*\)")
 _EVENT = np.dtype([("write", "u1"), ("key", "<u8"), ("value", "<u8"), ("success", "u1")])

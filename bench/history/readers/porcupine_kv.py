@@ -11,7 +11,7 @@ from pathlib import Path
 from ..operations import MISSING, Operation
 from . import edn
 from .events import Paired, refuse, shown
-from .text import Source
+from .source import Source
 
 FUNCTIONS = ("get", "put", "append")
 _KINDS = ("invoke", "ok", "fail", "info")

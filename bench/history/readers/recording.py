@@ -22,14 +22,14 @@ from typing import Any, Literal
 import msgspec
 from msgspec import UNSET
 
+from ...files import names
+from ...files.names import UNIT_WORDS, UNITS
 from ..history import FAIL, OK
 from ..operations import MISSING, Operation
-from . import names
 from .events import LARGEST, Paired, shown
 from .lifted import lifted
 from .locks import as_locks
-from .names import UNIT_WORDS
-from .text import UNITS, InSeconds, Source
+from .source import InSeconds, Source
 from .types import refuse_other_types
 
 _EPOCH_S = (1_000_000_000, 4_000_000_000)

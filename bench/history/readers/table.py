@@ -9,13 +9,13 @@ from typing import Any, Final
 
 import msgspec
 
+from ...files import names
+from ...files.cells import Sheet
+from ...files.decimals import marks_of, with_point
 from ...limits import is_too_deep, too_deep
-from . import names
-from .cells import Sheet
-from .decimals import marks_of, with_point
 from .jsonl import frozen
 from .recording import numeric
-from .text import Source
+from .source import Source
 from .types import NOTHING
 
 _NUMBER: Final = re.compile(r"-?(?:0|[1-9]\d{0,17})")

@@ -11,7 +11,7 @@ from ..history import OK
 from ..operations import MISSING, Operation
 from ..transactions import READ
 from .micro import KINDS, are_micro_operations
-from .text import Source
+from .source import Source
 
 _KINDS: Final = {str: "text", int: "a number", float: "a number"}
 NOTHING: Final = frozenset(

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from typing import Any, Final
 
+from ...files import names
 from ..history import OK
 from ..operations import MISSING, Operation
-from . import names
 from .fields import Fields
-from .text import Source
+from .source import Source
 
 ASKS: Final = frozenset({"read", "get", "dequeue", "pop", "drain", "generate"})
 """Functions that are given nothing: a value beside them is what they saw."""

@@ -6,11 +6,11 @@ from dataclasses import dataclass
 
 from protocols.family import Family
 
+from ...assessment.assess import judged, promised
 from ...checkers.verdict import Verdict
 from ...run import prepare
 from ...runtime.opinions import judge as judge_opinions
 from ...runtime.sim.run import simulate
-from ...stats.assess import judged, promised
 from ...trial import Trial
 from ...trial.claims import excused
 from ...trial.happened import happened_in

@@ -12,10 +12,10 @@ from pathlib import Path
 
 import msgspec
 
+from ...assessment.assess import promised
 from ...errors import UsageError, unknown_name
 from ...history import History
 from ...run import prepare
-from ...stats.assess import promised
 from ...trial import Result, Trial
 from ...trial.happened import happened_in
 from ...trial.record import RunRecord, moment

@@ -11,10 +11,10 @@ from random import Random
 
 import msgspec
 
+from ...assessment.assess import judged
 from ...checkers.verdict import Verdict
 from ...errors import UsageError
 from ...run import prepare
-from ...stats.assess import judged
 from ...trial import Trial
 from ...trial.record import RunRecord
 from ...workload.spec import Workload

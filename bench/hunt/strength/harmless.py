@@ -9,7 +9,7 @@ from pathlib import Path
 from protocols.registry import MODULES
 
 from ...errors import UsageError
-from ...history.readers.text import Source
+from ...files.text import TextFile
 from ...limits import check_depth, too_deep
 
 LEAST_WORDS = 5
@@ -31,7 +31,7 @@ def read_arguments(path: Path) -> dict[str, str]:
     if not path.exists():
         return {}
     try:
-        entries = tomllib.loads(Source(path).text)
+        entries = tomllib.loads(TextFile(path).text)
     except RecursionError:
         raise too_deep(str(path)) from None
     except (OSError, ValueError) as error:

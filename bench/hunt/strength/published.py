@@ -9,7 +9,7 @@ import msgspec
 
 from ...atomic import write_file
 from ...errors import UsageError
-from ...history.readers.text import json_text
+from ...files.text import json_text
 from ...literal import markdown_row
 from ...provenance import provenance
 from .measure import Measured, Settings, score

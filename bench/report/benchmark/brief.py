@@ -16,10 +16,10 @@ from ...summary.effects import DURING, SPEED, kind_of
 from ...summary.promises import differing_promises
 from ...summary.service import PARTLY, SERVES, STOPPED, service_of, stopped_trials
 from ...trial.capacity import CAPACITY
-from .. import model
-from ..capacity import limit_text
-from ..cell_names import nodes_down
-from ..numbers import estimate_text, value_text
+from ..sentences.capacity import limit_text
+from ..sentences.cell_names import nodes_down
+from ..sentences.numbers import estimate_text, value_text
+from ..tables import model
 from .table import (
     axis_columns,
     harmless_cell,

@@ -18,11 +18,19 @@ from ...trial import Result, Trial
 from ...trial.programs import is_program
 from ...units import plural
 from ...workload.spec import Workload
-from .. import live, lost_hosts, model, sharing, single_trial
-from ..differences import differences
-from ..schedule import fault_notes, remarks
-from ..setup import client_delay_text, differing_loads, faults_text, network_parts, operations_text, placements
-from ..skipped import skipped_text
+from ..sentences import live, lost_hosts, sharing, single_trial
+from ..sentences.differences import differences
+from ..sentences.schedule import fault_notes, remarks
+from ..sentences.setup import (
+    client_delay_text,
+    differing_loads,
+    faults_text,
+    network_parts,
+    operations_text,
+    placements,
+)
+from ..sentences.skipped import skipped_text
+from ..tables import model
 from . import disturbance
 
 NAMED_HOSTS = NAMED_PROTOCOLS = 6

@@ -4,15 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from ...assessment import bias
 from ...results.grid import listed
 from ...results.result import SweepResult
-from ...stats import bias
 from ...summary import Group, Measure, Summary
 from ...summary.cells import groups_of
 from ...summary.disturbance import delay_s, disturbances_of
 from ...summary.sweeps import measures_of
 from ...trial import Result
-from .. import model
+from ..tables import model
 
 CAUSES = {
     "timer_lateness_p99_s": "late timers",
@@ -30,7 +30,7 @@ CAUSES = {
     "gc_pause_max_s": "garbage collection",
     "gc_pause_total_s": "garbage collection",
 }
-"""Those of :func:`bench.stats.bias.doubts` that distort a trial's throughput or latency."""
+"""Those of :func:`bench.assessment.bias.doubts` that distort a trial's throughput or latency."""
 LIMITS = ("generator_cpu", "harness_cpu", "harness_bound", "cpu", "unreserved", "relay_cpu", "relay_dropped")
 """Those of them that are no delay, but a lack of resources throughout the trial."""
 

@@ -21,9 +21,9 @@ from ...summary.cells import split_by
 from ...summary.metrics import LONGEST_OUTAGE, OUTAGE, UNSERVED, overloaded, stalled
 from ...trial import Result
 from ...units import plural
-from .. import model
-from ..capacity import NOTE, limit_text
-from ..numbers import POOLED, UNANSWERED, estimate_text, interval_text, value_text
+from ..sentences.capacity import NOTE, limit_text
+from ..sentences.numbers import POOLED, UNANSWERED, estimate_text, interval_text, value_text
+from ..tables import model
 from .disturbance import count_disturbed
 
 MOST_ROWS, HANDFUL = 40, 12

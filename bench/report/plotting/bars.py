@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from typing import TYPE_CHECKING, Any
 
-from ..numbers import value_text
+from ..sentences.numbers import value_text
 from . import layout, marks
 from .layout import Look, Place
 from .plot import Plot

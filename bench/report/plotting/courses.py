@@ -28,7 +28,7 @@ from ...trial import Result, Timeline
 from ...trial.regions import client_regions
 from ...units import format_duration, nanoseconds, seconds
 from ...workload.loads import operation_name
-from ..single_trial import stored_history
+from ..sentences.single_trial import stored_history
 
 STORED = (THROUGHPUT, "p99_s", UNSERVED)
 """The metrics of the timeline that every trial stores."""

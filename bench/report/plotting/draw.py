@@ -11,13 +11,13 @@ from ...results.result import Panel
 from ...summary import Group, clients, measure
 from ...summary.cells import LOADS, point_text
 from ...summary.disturbance import disturbances_of
-from ..labels import draw_as_typed
 from ..plots import style
 from .bars import draw_bars
 from .cdf import as_points, draw_cdf
 from .courses import faults_of, typical
 from .fault_marks import MOST_NAMES
 from .heat import draw_heat
+from .labels import draw_as_typed
 from .layout import Look
 from .lines import draw_lines
 from .means import Averaged

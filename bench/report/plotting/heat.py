@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 
 from ...summary import Measure
-from ..numbers import value_text
+from ..sentences.numbers import value_text
 from . import layout, marks
 from .layout import Look, Place
 from .plot import Plot

@@ -10,9 +10,9 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
 from ...summary import Group, Measure
-from ..scales import plain_number, round_steps, with_scale
-from ..theme import INK, PAPER, WIDTH
+from ..drawings.theme import INK, PAPER, WIDTH
 from .plot import Plot
+from .scales import plain_number, round_steps, with_scale
 from .sides import Side, Unit
 
 if TYPE_CHECKING:

@@ -9,7 +9,7 @@ import numpy as np
 
 from ...results.grid import axis_title
 from ...summary.cells import LOADS
-from ..numbers import value_text
+from ..sentences.numbers import value_text
 from . import layout, marks
 from .layout import Look, Place
 from .plot import Plot, is_ordered

@@ -13,7 +13,7 @@ from ...results.grid import UNUSED, axis_title, listed, show
 from ...summary import Group, Measure, clients
 from ...summary.cells import LOADS, point_text, split_by
 from ...units import plural
-from .. import model
+from ..tables import model
 from .sides import Side
 
 if TYPE_CHECKING:

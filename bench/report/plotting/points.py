@@ -13,10 +13,10 @@ import numpy as np
 from ...results.grid import UNUSED, in_seconds
 from ...summary import Estimate, Group, Measure
 from ...summary.cells import LOADS
-from ..scales import round_steps
 from . import layout
 from .layout import Look, Place
 from .plot import Plot
+from .scales import round_steps
 from .sides import Unit
 
 if TYPE_CHECKING:

@@ -13,7 +13,7 @@ from ...literal import markdown_row
 from ...results.grid import UNUSED
 from ...results.result import SweepResult
 from ...summary import Group, Measure, measure
-from ..numbers import estimate_text, value_text
+from ..sentences.numbers import estimate_text, value_text
 from . import paper
 from .defaults import LATENCIES
 from .draw import caption_of, title_of

@@ -11,11 +11,11 @@ import numpy as np
 from ...metrics.catalog import LATENCIES, THROUGHPUT, UNSERVED
 from ...summary import Group, Measure
 from ...units import seconds
-from ..scales import round_steps
 from . import fault_marks, layout
 from .courses import surge_rate, typical
 from .layout import Look, Place
 from .plot import Plot
+from .scales import round_steps
 from .sides import Unit
 
 if TYPE_CHECKING:

@@ -13,7 +13,8 @@ from ...results.result import SweepResult
 from ...results.store import Row
 from ...trial import Result
 from ...trial.record import RunRecord
-from .. import logs, setup, violations
+from ..pages import logs, violations
+from ..sentences import setup
 from ..templates import environment
 from .cells import cells_of
 from .page import ALONE, page_of

@@ -19,10 +19,10 @@ from ...results.store import Row
 from ...summary import Group, Measure, summarize
 from ...summary.metrics import THROUGHPUT, Estimate, counts, measure, overloaded
 from ...trial import Result
-from .. import flagged
 from ..benchmark.disturbance import disturbances
-from ..model import cell_anchor, world
-from ..numbers import estimate_text
+from ..sentences.numbers import estimate_text
+from ..tables import flagged
+from ..tables.model import cell_anchor, world
 
 MOST_PAGES = 50
 SLOW = 2.0

@@ -10,8 +10,8 @@ from typing import NamedTuple
 
 from ...trial import Result
 from ...units import seconds
-from ..model import seconds_text
 from ..plotting.courses import surge_rate, timeline_of
+from ..tables.model import seconds_text
 from .findings import fault_text, moment_text
 
 LEFT, RIGHT = 62, 748

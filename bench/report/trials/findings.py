@@ -6,14 +6,14 @@ import math
 from collections import Counter
 from collections.abc import Iterator, Sequence
 
+from ...assessment.bias import SATURATED, doubts
 from ...faults.spec import FaultRecord
 from ...metrics.utilization import LINK
 from ...results.grid import listed
-from ...stats.bias import SATURATED, doubts
 from ...trial import Result, SlowOperation
 from ...units import plural, seconds
-from ..model import seconds_text
-from ..numbers import estimate_text
+from ..sentences.numbers import estimate_text
+from ..tables.model import seconds_text
 from .cells import CellTrials, reading_text
 
 NOTABLE = 1.25

@@ -10,11 +10,13 @@ from ...results.table import Cell, Column, Table
 from ...trial import Result
 from ...trial.regions import client_regions
 from ...units import plural, seconds
-from .. import flagged, logs, single_trial, warnings
-from ..live import count_text, share_text
-from ..model import seconds_text
-from ..numbers import estimate_text
-from ..stages import stage_table
+from ..pages import logs
+from ..sentences import single_trial, warnings
+from ..sentences.live import count_text, share_text
+from ..sentences.numbers import estimate_text
+from ..tables import flagged
+from ..tables.model import seconds_text
+from ..tables.stages import stage_table
 from .cells import CellTrials, Listed
 from .chart import Chart, chart_of
 from .findings import fault_text, findings, moment_text

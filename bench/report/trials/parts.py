@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from ...results.result import SweepResult
 from ...results.store import Row
-from ..room import Room
+from ..pages.room import Room
 from .cells import CellTrials, Listed, cells_of, with_pages
 from .page import TrialPage, page_of
 

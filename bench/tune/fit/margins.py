@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from ...report.phrases import outcome_noun
+from ...report.sentences.phrases import outcome_noun
 from ...results.grid import axis_title, listed, show
 from ..curve import Curve, Dot
 from ..goals import labels_of, name_of

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
 
-from ...stats.machine import worth_repeating
+from ...assessment.machine import worth_repeating
 from ...summary.metrics import Estimate
 from ...summary.outcomes import OVERLOAD, VOID, is_final
 from .. import metrics

@@ -18,7 +18,7 @@ from bench.cli.variants import variants_of
 from bench.errors import UsageError
 from bench.metrics.guarded import RESOURCE_LOST
 from bench.network.placement import region_named, regions_of
-from bench.report.conclusions import answer
+from bench.report.sentences.conclusions import answer
 from bench.results.variables import variables
 from bench.run import prepare
 from bench.trial.client_timers import with_equal_timers

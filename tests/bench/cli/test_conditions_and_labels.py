@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from bench import run_sweep
-from bench.report.first_screen import opening
+from bench.report.pages.first_screen import opening
 
 HOW = {"runtime": "sim", "seeds": 1, "jobs": 1, "rate": 200, "duration": 0.3}
 

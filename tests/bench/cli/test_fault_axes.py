@@ -13,7 +13,7 @@ from bench.cli.axes import NO_PLACEHOLDERS, Subject
 from bench.cli.sweep_from_arguments import protocol_sweep
 from bench.errors import UsageError
 from bench.faults.notation import format_fault
-from bench.report.recommendation import recommendation
+from bench.report.sentences.recommendation import recommendation
 from bench.results.own import OVER_AXES
 from bench.results.store import RunFolder, metrics
 from bench.sweep import Options, Sweep, summarize

@@ -6,8 +6,8 @@ import math
 
 from bench import run_sweep
 from bench.report.benchmark.brief import brief_table
-from bench.report.first_screen import opening
-from bench.report.latex import tabular
+from bench.report.pages.first_screen import opening
+from bench.report.tables.latex import tabular
 from bench.results.result import observed
 from bench.summary import summarize
 

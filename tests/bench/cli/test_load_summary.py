@@ -6,7 +6,7 @@ import pytest
 
 from bench.cli.summary import _rows
 from bench.faults.spec import FaultRecord
-from bench.report.conclusions import answer
+from bench.report.sentences.conclusions import answer
 from bench.summary import summarize
 from bench.trial import Latency, Trial
 from bench.trial.figures import FaultPhases, Phase

@@ -13,10 +13,10 @@ from pathlib import Path
 import msgspec
 import pytest
 
-from bench.cli import store
 from bench.faults.spec import Crash, FaultRecord
 from bench.hunt.scenario import Scenario, load_script, of_trial, script_of
 from bench.hunt.torture import torture
+from bench.results import single_runs
 from bench.run import run_trial
 from bench.trial import Trial
 from bench.workload.spec import Call, Workload
@@ -58,7 +58,7 @@ def kept(mutant: str = MUTANT) -> Path:
     """A kept run of a mutant that fails."""
     result, record = run_trial(torture("raft", catching_seed("raft", mutant), mutant))
     assert result.violations
-    return store.keep(result, record.history)[1]
+    return single_runs.keep(result, record.history)[1]
 
 
 class TestShrink:
@@ -119,7 +119,7 @@ class TestShrink:
     def test_a_valid_run_has_nothing_to_shrink(self, bench):
         trial = Trial(protocol="raft", duration=200 * MS, workload=Workload(clients=2))
         result, record = run_trial(trial)
-        done = bench("shrink", store.keep(result, record.history)[1])
+        done = bench("shrink", single_runs.keep(result, record.history)[1])
         assert done.exit_code == 2
         assert "no violation" in done.stderr
 
@@ -137,7 +137,7 @@ class TestShrink:
             spec=msgspec.structs.replace(trial, runtime="ray"),
             faults=(FaultRecord(kind="crash", targets=("n2",), start=9 * MS, end=50 * MS, detail=crash),),
         )
-        folder = store.keep(bad, record.history)[1]
+        folder = single_runs.keep(bad, record.history)[1]
         done = bench("shrink", folder)
         assert done.exit_code == 3, done.output
         assert "does not in the simulator" in done.stdout
@@ -153,7 +153,7 @@ class TestShrink:
         live = msgspec.structs.replace(
             result, runtime="ray", spec=msgspec.structs.replace(result.spec, runtime="ray", liveness=100 * MS)
         )
-        folder = store.keep(live, record.history)[1]
+        folder = single_runs.keep(live, record.history)[1]
         done = bench("shrink", folder)
         assert done.exit_code == 0, done.output
         assert len(load_script(str(folder / "scenario.py")).operations) < len(record.history) / 2

@@ -4,7 +4,7 @@ import shutil
 import msgspec
 import pytest
 
-from bench.cli import store
+from bench.results import single_runs
 from bench.sweep import SweepResult
 from bench.trial import Latency, Trial
 from bench.workload.spec import Workload
@@ -103,7 +103,7 @@ class TestTune:
 def keep(seed, p99=0.01, **changes):
     outcome = outcome_of(Trial(protocol="raft", seed=seed, workload=Workload(rate=100.0)), **changes)
     latency = Latency(p50=p99 / 5, p90=p99 / 2, p99=p99, p999=p99 * 2, max=p99 * 3)
-    return store.keep(msgspec.structs.replace(outcome, latency_s=latency), history())[1]
+    return single_runs.keep(msgspec.structs.replace(outcome, latency_s=latency), history())[1]
 
 
 @pytest.fixture(name="runs")

@@ -11,10 +11,10 @@ import pytest
 from bench import run_sweep
 from bench.cli.sweep_from_arguments import protocol_sweep
 from bench.errors import UsageError
-from bench.report import table_files
-from bench.report.first_screen import opening
-from bench.report.phrases import at_point
+from bench.report.pages.first_screen import opening
 from bench.report.plotting.request import Request, requested
+from bench.report.sentences.phrases import at_point
+from bench.report.tables import table_files
 from bench.results.joined import join
 from bench.results.result import SweepResult
 from bench.sweep import Options, summarize

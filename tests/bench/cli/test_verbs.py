@@ -12,12 +12,14 @@ import msgspec
 import numpy as np
 import pytest
 
-from bench.cli import VERBS, listing, main, store
+from bench.cli import VERBS, listing, main
 from bench.cli.command import same_trial
 from bench.errors import UsageError
 from bench.faults.notation import FORMS, usage
 from bench.history.storage import write_history
 from bench.network.latency import parse_latency
+from bench.results import single_runs
+from bench.results.files import check_writable
 from bench.trial import Trial
 from protocols.registry import load
 from tests.bench.cli.conftest import history, outcome_of
@@ -25,7 +27,7 @@ from tests.bench.cli.conftest import history, outcome_of
 
 def keep(trial=None, **changes):
     """A kept run of the trial."""
-    return store.keep(outcome_of(trial or Trial(protocol="raft"), **changes), history())[1]
+    return single_runs.keep(outcome_of(trial or Trial(protocol="raft"), **changes), history())[1]
 
 
 class TestSystems:
@@ -198,8 +200,8 @@ class TestList:
         folder = keep()
         assert folder.name in bench("list", "runs").stdout
         for name, file in (("distance-1", "sweep.json"), ("election-1", "study.json")):
-            (store.RUNS / name).mkdir()
-            (store.RUNS / name / file).write_text("{}")
+            (single_runs.RUNS / name).mkdir()
+            (single_runs.RUNS / name / file).write_text("{}")
         shown = bench("list", "runs").stdout
         assert re.search(r"distance-1 +sweep\n", shown) and re.search(r"election-1 +study\n", shown)
 
@@ -333,64 +335,64 @@ class TestFindingRuns:
     )
     def test_none_are_there(self, name, sentence):
         with pytest.raises(UsageError, match=sentence):
-            store.load(name)
+            single_runs.load(name)
 
     def test_the_nearest_is_named(self):
         folder = keep()
         near = folder.name[:-1] + "x"
         with pytest.raises(UsageError, match=f"did you mean '{folder.name}'"):
-            store.load(near)
+            single_runs.load(near)
 
     def test_the_latest(self, bench):
         with pytest.raises(UsageError, match="no run in runs/ yet"):
-            store.find("latest")
+            single_runs.find("latest")
         first, second = keep(), keep()
         os.utime(second, (1, 1))
-        assert store.find("latest").parent == first
+        assert single_runs.find("latest").parent == first
         assert str(first) in bench("report", "latest").stdout
 
     def test_several(self):
         keep()
         keep()
         with pytest.raises(UsageError, match="'raft' could be any of 2 runs"):
-            store.load("raft")
+            single_runs.load("raft")
 
     def test_a_sweep_does_not_make_the_name_of_a_single_run_ambiguous(self):
         folder = keep()
-        (store.RUNS / "sweep-of-raft").mkdir()
-        assert store.find("raft").parent == store.locate("raft", "history.parquet*") == folder
+        (single_runs.RUNS / "sweep-of-raft").mkdir()
+        assert single_runs.find("raft").parent == single_runs.locate("raft", "history.parquet*") == folder
         with pytest.raises(UsageError, match="'raft' could be any of 2 runs"):
-            store.locate("raft")
+            single_runs.locate("raft")
 
     def test_an_empty_folder(self, tmp_path):
         (tmp_path / "empty").mkdir()
         with pytest.raises(UsageError, match=r"empty holds no result\.json"):
-            store.load("empty")
+            single_runs.load("empty")
 
     @pytest.mark.parametrize("text", [b"", b"{", b'{"spec": 1}', b'{"protocol": 3}', b"\xff\xfe", b'{"spec": "\xff"}'])
     def test_damaged_files(self, tmp_path, text):
         (tmp_path / "x.json").write_bytes(text)
         with pytest.raises(UsageError, match=r"x\.json is not the JSON of a run"):
-            store.load("x.json")
+            single_runs.load("x.json")
 
     def test_another_schema(self, tmp_path):
         result = outcome_of(Trial(protocol="raft"), schema_version=99)
-        (tmp_path / "x.json").write_bytes(store.encode(result))
+        (tmp_path / "x.json").write_bytes(single_runs.encode(result))
         with pytest.raises(UsageError, match="has schema version 99, this is 1"):
-            store.load("x.json")
+            single_runs.load("x.json")
 
     def test_what_is_kept_reads_back(self):
         result = outcome_of(Trial(protocol="raft", seed=5))
-        kept, folder = store.keep(result, history())
-        assert store.load(str(folder)).result == msgspec.json.decode(store.encode(kept), type=type(kept))
-        assert store.load(str(folder)).trial.seed == 5
+        kept, folder = single_runs.keep(result, history())
+        assert single_runs.load(str(folder)).result == msgspec.json.decode(single_runs.encode(kept), type=type(kept))
+        assert single_runs.load(str(folder)).trial.seed == 5
 
     @pytest.mark.skipif(os.geteuid() == 0, reason="root may write anywhere")
     def test_a_file_that_may_not_be_written(self, tmp_path):
         target = tmp_path / "out.json"
         target.touch(mode=0o400)
         with pytest.raises(UsageError, match="permission denied"):
-            store.check_writable(target)
+            check_writable(target)
 
 
 class TestSweep:

@@ -6,7 +6,7 @@ import pytest
 
 from bench.durations import FromFile
 from bench.errors import UsageError
-from bench.report.setup import setup
+from bench.report.sentences.setup import setup
 from bench.run import run_trial
 from bench.sweep import Options, Sweep, SweepResult
 from bench.sweep import api as sweeps

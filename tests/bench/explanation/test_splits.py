@@ -17,7 +17,7 @@ from bench.explanation.splitting import FAULT, NO_LEADER
 from bench.faults.nemesis import generate
 from bench.faults.spec import FaultRecord
 from bench.plugins import protocol_names
-from bench.report.explained import comparisons
+from bench.report.tables.explained import comparisons
 from bench.run import run_trial
 from bench.trial import ServiceTimes, Trial
 from bench.trial.mutation import load_family

@@ -14,7 +14,7 @@ from bench.faults.placeholders import split_faults
 from bench.faults.repeats import parse_faults
 from bench.faults.targets import clients_cut_off, named_links, partition_groups
 from bench.hunt.shrink.explicit import explicit_faults
-from bench.report.schedule import fault_notes, remarks
+from bench.report.sentences.schedule import fault_notes, remarks
 from bench.run import run_trial
 from bench.trial import Recovery
 

@@ -5,10 +5,10 @@ from __future__ import annotations
 import pytest
 
 from bench import make_trial
+from bench.assessment.bottleneck import LOCK_HELD, SERVICE_TIME, UNKNOWN, bottleneck
 from bench.history.emitted import Emitted
 from bench.metrics.utilization import utilization
 from bench.run import run_trial
-from bench.stats.bottleneck import LOCK_HELD, SERVICE_TIME, UNKNOWN, bottleneck
 from bench.systems import description_of
 from bench.trial.durations import round_trip_s
 from bench.trial.record import Mark, RunRecord

@@ -16,7 +16,8 @@ from bench.metrics.outage import unavailability
 from bench.metrics.recovery import recoveries
 from bench.metrics.requests import Requests
 from bench.metrics.waits import client_outages, writes_back
-from bench.report import digest, single_trial
+from bench.report.sentences import single_trial
+from bench.report.tables import digest
 from bench.results.result import observed_value
 from bench.trial import ClientOutage, Result
 

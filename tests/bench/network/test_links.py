@@ -18,7 +18,7 @@ from bench.network.measured import network_of, read_latency, read_network
 from bench.network.placement import placement
 from bench.network.presets import NETWORKS
 from bench.network.spec import latency_between
-from bench.report.setup import placements
+from bench.report.sentences.setup import placements
 from bench.run import run_trial
 
 MS, US = 1_000_000, 1_000

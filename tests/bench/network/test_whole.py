@@ -17,9 +17,9 @@ from bench.errors import UsageError
 from bench.network.latency import Empirical
 from bench.network.measured import network_of, quantiles, read_latency
 from bench.network.spec import latency_between
-from bench.report.conclusions import answer
-from bench.report.first_screen import opening
-from bench.report.log_coverage import TO_TEST, run_notes
+from bench.report.pages.first_screen import opening
+from bench.report.sentences.conclusions import answer
+from bench.report.sentences.log_coverage import TO_TEST, run_notes
 
 S = 10**9
 RNG = np.random.default_rng(1)

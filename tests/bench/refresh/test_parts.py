@@ -13,7 +13,7 @@ from bench.errors import UsageError
 from bench.execution.worker import run_one
 from bench.refresh.__main__ import regenerate
 from bench.refresh.stale import examine
-from bench.report import publication
+from bench.report.pages import publication
 from bench.results.store import Row
 from bench.sweep import Options, publishing, scripts
 from bench.sweep.published import LIVE, SIMULATED, Published

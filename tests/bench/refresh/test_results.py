@@ -20,9 +20,9 @@ from bench.provenance import ROOT
 from bench.refresh import pages
 from bench.refresh.__main__ import command_for, main
 from bench.refresh.stale import Finding, differences, examine
-from bench.report import publication
-from bench.report.first_screen import opening
-from bench.report.publication import write_files
+from bench.report.pages import publication
+from bench.report.pages.first_screen import opening
+from bench.report.pages.publication import write_files
 from bench.results.result import Conclusion, SweepResult
 from bench.sweep import Options, publishing, scripts
 from bench.sweep.published import Published, read_reference, sample

@@ -9,16 +9,16 @@ from typing import Any
 
 import pytest
 
-from bench.report import markdown
+from bench.assessment.assess import failed
 from bench.report.benchmark.brief import brief_table
-from bench.report.conclusions import concluded
-from bench.report.first_screen import opening
-from bench.report.panels import panels
-from bench.report.publication import write_files
+from bench.report.pages import markdown
+from bench.report.pages.first_screen import opening
+from bench.report.pages.publication import write_files
+from bench.report.plotting.panels import panels
 from bench.report.render import Kept, page
+from bench.report.sentences.conclusions import concluded
 from bench.results.answer import Choice, Comparison, words
 from bench.results.store import Description, Row
-from bench.stats.assess import failed
 from bench.stats.intervals import interval
 from bench.summary import summarize
 from bench.sweep import SweepResult

@@ -284,7 +284,7 @@ def test_a_violation_is_a_page_whose_diagram_tells_what_is_under_the_pointer(
 
 
 def test_what_the_page_carries_replays(tab: Page, trial_page: Path, caught: Result, tmp_path: Path) -> None:
-    from bench.cli import store
+    from bench.results import single_runs
     from bench.run import run_trial
 
     tab.look()
@@ -292,7 +292,7 @@ def test_what_the_page_carries_replays(tab: Page, trial_page: Path, caught: Resu
     file = tmp_path / "carried.json"
     link = "document.querySelector('#violation-1 a[download]')"
     file.write_text(str(tab.run(f"fetch({link}.href).then(r => r.text())")))
-    recorded = store.load(str(file))
+    recorded = single_runs.load(str(file))
     again, _ = run_trial(recorded.trial)
     assert again.trace_hash == caught.trace_hash
     assert again.violations[0].reason == caught.violations[0].reason
@@ -310,7 +310,7 @@ def test_print_holds_the_report_and_every_violation(tab: Page, sweep_page: Path,
 def test_the_page_of_bench_check(tab: Page, tmp_path: Path) -> None:
     from bench.checkers.judging import Options, judge
     from bench.history.readers import read
-    from bench.report.checked import write_page
+    from bench.report.pages.checked import write_page
 
     from ..cli.test_check import STALE, jsonl
 
@@ -344,8 +344,8 @@ def test_the_index_and_what_is_served(tab: Page, sweep_page: Path, trial_page: P
     import threading
 
     from bench.cli.report import load
-    from bench.report.index import write
-    from bench.report.serving import Server, Site
+    from bench.report.pages.index import write
+    from bench.report.pages.serving import Server, Site
 
     root = tmp_path / "runs"
     for page in (sweep_page, trial_page):
@@ -389,8 +389,8 @@ def test_a_script_in_the_files_of_a_run_does_not_run(tab: Page, sweep_page: Path
     import threading
 
     from bench.cli.report import load
+    from bench.report.pages.serving import Server, Site
     from bench.report.render import Kept
-    from bench.report.serving import Server, Site
 
     evil = "<script>document.title = 'owned'</script>"
     root = tmp_path / "runs"

@@ -6,7 +6,7 @@ import bench
 from bench.faults.notation import parse_fault
 from bench.network.latency import Exponential
 from bench.network.spec import Network
-from bench.report.protocol_metrics import matters
+from bench.report.sentences.protocol_metrics import matters
 from bench.run import run_trial
 from bench.trial import Trial
 from bench.workload.spec import Workload

@@ -11,16 +11,17 @@ from click.testing import CliRunner
 
 from bench.cli import main
 from bench.cli.report import load
-from bench.report import index, markdown, render
-from bench.report.first_screen import opening, split
-from bench.report.panels import general_panels
+from bench.report import render
+from bench.report.pages import index, markdown
+from bench.report.pages.first_screen import opening, split
+from bench.report.pages.serving import Site
+from bench.report.plotting.panels import general_panels
 from bench.report.render import Drawn, Kept, kept_in, page
-from bench.report.serving import Site
 from bench.results.answer import Answer, Choice, Comparison, words
 from bench.sweep import Conclusion
 from bench.trial import Latency
 
-from .test_harm import LOST, NONE, made, stored
+from .pages.test_harm import LOST, NONE, made, stored
 
 LONG = Comparison(("loss",), tuple(Choice(f"row {at}", (words("none"),), at == 17, at == 29) for at in range(30)))
 SVG = '<svg id="deciding"></svg>'

@@ -16,12 +16,15 @@ from bench.checkers.verdict import Verdict
 from bench.faults.spec import Crash, FaultRecord
 from bench.history.emitted import STORED, Emitted, write_events
 from bench.history.storage import write_history
-from bench.report import downloads, model, render, setup, single_trial, violations
-from bench.report.conclusions import answer
-from bench.report.first_screen import opening
-from bench.report.markdown import plain, write_markdown
+from bench.report import render
+from bench.report.drawings.theme import THEMED, themed
+from bench.report.pages import downloads, violations
+from bench.report.pages.first_screen import opening
+from bench.report.pages.markdown import plain, write_markdown
 from bench.report.plotting.courses import course_of
-from bench.report.theme import THEMED, themed
+from bench.report.sentences import setup, single_trial
+from bench.report.sentences.conclusions import answer
+from bench.report.tables import model
 from bench.run import run_trial
 from bench.sweep import Description, Row, SweepResult
 from bench.trial import FaultRecovery, Latency, Recovery, Result, Trial
@@ -275,7 +278,7 @@ def test_markdown_has_the_answer_the_tables_and_figures_that_exist(tmp_path: Pat
 def test_a_png_is_on_white_with_readable_text(tmp_path: Path) -> None:
     from PIL import Image
 
-    from bench.report.markdown import draw_png
+    from bench.report.pages.markdown import draw_png
 
     file = tmp_path / "a.png"
     assert draw_png(conclusion().panels[0], file)

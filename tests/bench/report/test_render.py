@@ -12,11 +12,12 @@ import pytest
 from matplotlib.colors import to_hex
 from matplotlib.figure import Figure
 
+from bench.assessment.assess import failed
 from bench.checkers import Verdict
 from bench.errors import UsageError
-from bench.report import model, plots, render
-from bench.report.model import number_text, seconds_text
-from bench.stats.assess import failed
+from bench.report import plots, render
+from bench.report.tables import model
+from bench.report.tables.model import number_text, seconds_text
 from bench.sweep import Conclusion, Description, Panel, Row, RunFolder, SweepResult
 from bench.trial import Bias, Floor, Latency, Result, Trial
 from bench.workload import Workload

@@ -7,12 +7,12 @@ from dataclasses import replace
 import msgspec
 import pytest
 
-from bench.report import markdown
-from bench.report.capacity import limit_text
-from bench.report.conclusions import concluded
-from bench.report.latex import tabular
+from bench.report.pages import markdown
 from bench.report.render import Kept
-from bench.report.table_files import as_csv
+from bench.report.sentences.capacity import limit_text
+from bench.report.sentences.conclusions import concluded
+from bench.report.tables.latex import tabular
+from bench.report.tables.table_files import as_csv
 from bench.results.decision import Value
 from bench.results.store import Row
 from bench.trial.capacity import Capacity

@@ -14,9 +14,9 @@ from click.testing import CliRunner
 
 from bench.cli import main
 from bench.faults.notation import parse_fault
-from bench.report import room
-from bench.report.first_screen import opening
-from bench.report.long_parts import LongParts
+from bench.report.pages import room
+from bench.report.pages.first_screen import opening
+from bench.report.pages.long_parts import LongParts
 from bench.report.render import Kept, page
 from bench.report.trials.cells import cells_of, with_pages
 from bench.report.trials.chart import RATE, chart_of

@@ -14,6 +14,7 @@ from click.testing import CliRunner
 from msgspec.structs import replace
 
 from bench import limits
+from bench.assessment.assess import failed
 from bench.cli import main
 from bench.errors import UsageError
 from bench.execution.plan import Job
@@ -21,11 +22,10 @@ from bench.execution.recorder import Recorder
 from bench.faults.repeats import parse_faults
 from bench.network.latency import Empirical, Mixture, Trace
 from bench.network.spec import Network, Regions
+from bench.report.pages.violations import _replay
 from bench.report.render import _notes
-from bench.report.violations import _replay
 from bench.results import bulk
 from bench.results.store import Row, RunFolder
-from bench.stats.assess import failed
 from bench.sweep import SweepResult
 from bench.sweep.published import LIVE, LiveTrials
 from bench.trial import Result, Trial

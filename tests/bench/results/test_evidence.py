@@ -8,6 +8,7 @@ import msgspec
 import pytest
 
 import bench
+from bench.assessment.bias import doubts
 from bench.errors import UsageError
 from bench.history.storage import read_history
 from bench.results import evidence, mirror
@@ -15,7 +16,6 @@ from bench.results.evidence import EvidenceStore
 from bench.results.histories import history_of
 from bench.results.store import RunFolder
 from bench.run import run_trial
-from bench.stats.bias import doubts
 from bench.sweep import SweepResult
 from bench.trial import Bias, Result
 from bench.trial.harness import MachineBias

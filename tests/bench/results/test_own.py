@@ -11,9 +11,9 @@ from bench.compare.sides import Side
 from bench.execution.worker import measured
 from bench.metrics.catalog import OPTIONAL
 from bench.report.benchmark.table import scores_of
-from bench.report.downloads import cells_frame
-from bench.report.model import cell_table
+from bench.report.pages.downloads import cells_frame
 from bench.report.plotting.request import Request, requested
+from bench.report.tables.model import cell_table
 from bench.results.own import OVER_AXES
 from bench.results.result import SweepResult, observed, observed_value
 from bench.results.store import metrics

@@ -14,7 +14,7 @@ from bench.cli import maelstrom, main, run
 from bench.cli.build import RunOptions
 from bench.errors import UsageError
 from bench.network.spec import Network
-from bench.report.setup import operations_text
+from bench.report.sentences.setup import operations_text
 from bench.run import run_trial
 from bench.runtime.ignored import APPLIED, RULES, Setup, warnings_for
 from bench.systems import description_of

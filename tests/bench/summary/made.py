@@ -8,7 +8,7 @@ from typing import Any
 
 import msgspec
 
-from bench.report.conclusions import answer
+from bench.report.sentences.conclusions import answer
 from bench.results.result import SweepResult
 from bench.results.store import Description, Row
 from bench.summary import summarize

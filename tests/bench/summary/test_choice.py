@@ -9,8 +9,8 @@ from msgspec.structs import replace
 
 from bench import run_sweep
 from bench.errors import UsageError
-from bench.report.conclusions import answer
-from bench.report.first_screen import opening
+from bench.report.pages.first_screen import opening
+from bench.report.sentences.conclusions import answer
 from bench.sweep import Options, Sweep, Threshold, execute, summarize
 from bench.trial import ClientOutage, Harm, Trial
 

@@ -11,8 +11,8 @@ from scipy import stats
 
 from bench.faults.spec import FaultRecord
 from bench.metrics.catalog import CATCH_UP
-from bench.report.conclusions import answer
-from bench.report.wording import allowance
+from bench.report.sentences.conclusions import answer
+from bench.report.sentences.wording import allowance
 from bench.results.decision import Risk
 from bench.stats.significance import paired_p_value
 from bench.stats.spread import ALIKE, shared_spread

@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
+from bench.assessment import held_up
 from bench.faults.spec import FaultRecord
-from bench.report.first_screen import opening
-from bench.stats import held_up
+from bench.report.pages.first_screen import opening
 from bench.summary.disturbance import disturbances_of
 from bench.summary.metrics import measure
 from bench.trial import Bias, Latency, NodeCost, Result

@@ -8,7 +8,7 @@ import pytest
 from msgspec.structs import replace
 
 import bench
-from bench.report.conclusions import answer
+from bench.report.sentences.conclusions import answer
 from bench.summary import Group, summarize
 from bench.summary.service import service_of
 from bench.sweep import SweepResult

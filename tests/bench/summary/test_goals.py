@@ -13,7 +13,7 @@ from bench.compare import compare
 from bench.compare.sides import of_sweep
 from bench.gate import judged
 from bench.python import make_trial
-from bench.report.conclusions import answer
+from bench.report.sentences.conclusions import answer
 from bench.results.figure import figure_of
 from bench.results.result import SweepResult
 from bench.summary import summarize

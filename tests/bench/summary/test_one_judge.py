@@ -5,7 +5,7 @@ from __future__ import annotations
 import numpy as np
 import pytest
 
-from bench.report.conclusions import ranking
+from bench.report.sentences.conclusions import ranking
 from bench.results.result import SweepResult
 from bench.summary import summarize
 from bench.sweep.findings import contenders, leaders

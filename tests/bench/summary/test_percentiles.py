@@ -11,8 +11,8 @@ import pytest
 
 from bench.metrics.histograms import histogram_of
 from bench.metrics.latency import quantiles
-from bench.report.conclusions import answer
-from bench.report.numbers import lower_bounds_text
+from bench.report.sentences.conclusions import answer
+from bench.report.sentences.numbers import lower_bounds_text
 from bench.summary import measure, summarize
 from bench.summary.judging import Outcome
 from bench.sweep import Threshold

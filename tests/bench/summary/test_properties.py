@@ -11,8 +11,8 @@ import pytest
 from msgspec.structs import replace
 from scipy import stats
 
-from bench.report.conclusions import answer
-from bench.report.first_screen import opening
+from bench.report.pages.first_screen import opening
+from bench.report.sentences.conclusions import answer
 from bench.stats.significance import any_differ, below, p_value
 from bench.summary import summarize
 from bench.trial import Harm, Latency, Result

@@ -10,8 +10,8 @@ from typing import Any
 import pytest
 
 from bench import run_sweep
-from bench.report.conclusions import answer
-from bench.report.numbers import estimate_text, interval_text
+from bench.report.sentences.conclusions import answer
+from bench.report.sentences.numbers import estimate_text, interval_text
 from bench.stats.contest import Entry, standing
 from bench.stats.sample import Sample
 from bench.summary import Estimate, measure, summarize

@@ -8,8 +8,8 @@ from typing import Any
 import pytest
 
 from bench.errors import UsageError
-from bench.report.conclusions import answer, concluded, recommended
-from bench.report.first_screen import opening
+from bench.report.pages.first_screen import opening
+from bench.report.sentences.conclusions import answer, concluded, recommended
 from bench.results.result import Conclusion, SweepResult
 from bench.summary.goals import goal_of
 from bench.sweep import Options, Sweep, execute, summarize

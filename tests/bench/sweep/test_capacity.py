@@ -12,12 +12,12 @@ from click.testing import CliRunner
 from msgspec.structs import replace
 
 import bench
+from bench.assessment.bottleneck import SHARED_CORES
 from bench.cli import main
 from bench.errors import UsageError
-from bench.report.first_screen import opening
+from bench.report.pages.first_screen import opening
 from bench.results.result import SweepResult
 from bench.run import run_trial
-from bench.stats.bottleneck import SHARED_CORES
 from bench.summary import capacities, measure, summarize
 from bench.summary.goals import Goal
 from bench.sweep.capacity import Searching

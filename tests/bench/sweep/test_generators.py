@@ -17,7 +17,7 @@ import bench
 from bench.compare import compare
 from bench.compare.sides import of_sweep
 from bench.execution.executor import Done, Executor, Tag
-from bench.report.first_screen import opening
+from bench.report.pages.first_screen import opening
 from bench.results.result import SweepResult
 from bench.summary import capacities
 from bench.sweep import phases

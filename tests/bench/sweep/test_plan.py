@@ -13,7 +13,7 @@ import pytest
 
 from bench.errors import UsageError
 from bench.execution.pools import Here
-from bench.report.conclusions import answer, looks, remarks
+from bench.report.sentences.conclusions import answer, looks, remarks
 from bench.results.grid import describe, expand
 from bench.stats.knee import KneeSearch, Saturation, judge, knee
 from bench.stats.looks import Precision

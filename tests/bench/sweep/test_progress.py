@@ -7,9 +7,9 @@ import io
 import msgspec
 import pytest
 
+from bench.assessment.assess import failed
 from bench.console import Console
 from bench.results.grid import Cell
-from bench.stats.assess import failed
 from bench.sweep.progress import Board, Lines, LiveTable, make_progress
 from bench.trial import Latency, Trial
 

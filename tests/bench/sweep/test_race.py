@@ -14,7 +14,7 @@ from msgspec.structs import replace
 
 from bench import run_sweep
 from bench.cli import main
-from bench.report.first_screen import opening
+from bench.report.pages.first_screen import opening
 from bench.results.result import SweepResult
 from bench.sweep import Options, Sweep, summarize
 from bench.sweep.race import next_seeds

@@ -9,9 +9,9 @@ import pandas as pd
 import pyarrow.parquet as pq
 import pytest
 
+from bench.assessment.assess import failed
 from bench.errors import UsageError
 from bench.results.store import COMPACT_AT, Description, Row, alone
-from bench.stats.assess import failed
 from bench.sweep import Counts, RunFolder, SweepResult, observed
 from bench.trial import Latency, Result, Trial
 

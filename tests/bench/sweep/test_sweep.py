@@ -23,7 +23,7 @@ from bench.errors import EXIT_HARNESS, EXIT_THRESHOLD, EXIT_UNKNOWN, HarnessErro
 from bench.execution import pools
 from bench.execution.pools import Here
 from bench.provenance import ROOT
-from bench.report.conclusions import order_of_live
+from bench.report.sentences.conclusions import order_of_live
 from bench.results.store import alone
 from bench.runtime.calibration import keep
 from bench.sweep import Options, Sweep, SweepResult, Threshold, phases

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from bench.compare.comparing import Verdicts
 from bench.compare.words import verdict_text
-from bench.report.model import totals_of
+from bench.report.tables.model import totals_of
 from bench.sweep.progress import Tally
 from bench.trial import Trial
 from bench.trial.promises import counts, failed, only_liveness, told

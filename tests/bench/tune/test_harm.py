@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from bench.checkers.harm import Harm
-from bench.report import index
+from bench.report.pages import index
 from bench.trial import Result, Trial
 from bench.tune import Choice, Constraint, Objective, TuneOptions, tune
 from bench.tune.outcome import StudyResult

@@ -9,9 +9,9 @@ from pathlib import Path
 import msgspec
 import pytest
 
+from bench.assessment.assess import failed
 from bench.errors import UsageError
 from bench.results.store import RunFolder
-from bench.stats.assess import failed
 from bench.trial import Trial
 from bench.tune import Choice, Constraint, TuneOptions, advice, search, tune
 from bench.tune.api import check, exit_code, resolve

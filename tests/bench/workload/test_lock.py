@@ -6,7 +6,7 @@ import pytest
 
 from bench.checkers.judging import judge
 from bench.history.emitted import Emitted, Events
-from bench.report.protocol_metrics import matters
+from bench.report.sentences.protocol_metrics import matters
 from bench.run import run_trial
 from bench.trial import Result, Trial
 from bench.trial.sessions import scripted

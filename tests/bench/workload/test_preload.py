@@ -9,6 +9,7 @@ import numpy as np
 import pytest
 
 import bench
+from bench.assessment.assess import assess
 from bench.cli.command import command_of
 from bench.errors import UsageError
 from bench.history import NIL, OK
@@ -16,9 +17,8 @@ from bench.history.history import READ, WRITE
 from bench.history.storage import read_history, write_history
 from bench.hunt.shrink.explicit import explicit
 from bench.report.plotting.courses import course_of
-from bench.report.setup import operations_text
+from bench.report.sentences.setup import operations_text
 from bench.run import run_trial
-from bench.stats.assess import assess
 from bench.trial import Result
 from bench.trial.mutation import load_family
 from bench.trial.record import RunRecord

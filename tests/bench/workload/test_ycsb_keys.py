@@ -12,7 +12,7 @@ import bench
 from bench.cli.command import command_of
 from bench.errors import UsageError
 from bench.history.history import READ, WRITE
-from bench.report.setup import operations_text
+from bench.report.sentences.setup import operations_text
 from bench.run import run_trial
 from bench.workload.choosing import key_chooser
 from bench.workload.spec import Workload

@@ -15,7 +15,7 @@ from bench.faults.notation import parse_fault
 from bench.faults.spec import ClockJump
 from bench.hunt.torture import torture
 from bench.network import Constant, Exponential, Network
-from bench.report.protocol_metrics import matters
+from bench.report.sentences.protocol_metrics import matters
 from bench.run import run_trial
 from bench.trial import Result, Trial
 from bench.trial.mutation import find_mutant

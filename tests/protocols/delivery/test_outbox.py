@@ -8,12 +8,12 @@ from typing import Any
 import msgspec
 import pytest
 
+from bench.assessment.assess import assess
 from bench.errors import UsageError
 from bench.faults.notation import parse_fault
 from bench.network import Constant, Network
 from bench.run import prepare, run_trial
 from bench.runtime.sim.run import Simulation
-from bench.stats.assess import assess
 from bench.theory.outbox import skipped_share
 from bench.trial import Trial
 from bench.workload.spec import Workload

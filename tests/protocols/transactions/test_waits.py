@@ -6,7 +6,7 @@ import pytest
 
 from bench.faults.spec import Crash
 from bench.network import Constant, Network
-from bench.report.commitments import doubts
+from bench.report.plotting.commitments import doubts
 from bench.run import run_trial
 from bench.trial import Trial
 from bench.trial.record import events_of

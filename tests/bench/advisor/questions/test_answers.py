@@ -12,7 +12,7 @@ import bench
 from bench.advisor.questions import Choice, Comparison, Trials, averaged, counted, number, rate
 from bench.cli import main
 from bench.errors import HarnessError
-from bench.report.answer import load
+from bench.report.pages.answer import load
 from bench.results.answer import sentences
 
 SCRIPT = str(Path(__file__).with_name("majority.py"))

@@ -15,8 +15,8 @@ from bench.advisor.questions.safety import Assessment, assess
 from bench.advisor.questions.situation import read
 from bench.cli import main
 from bench.errors import UsageError
-from bench.report import index
-from bench.report.answer import load
+from bench.report.pages import index
+from bench.report.pages.answer import load
 
 STORED = Path(__file__).parents[3] / "released" / "stored"
 

@@ -15,7 +15,7 @@ from bench.advisor.questions import catalog
 from bench.advisor.questions.messages import REBALANCES
 
 from ....browser import Page, browsing, chromium
-from ...report.test_harm import LOST, NONE, made
+from ...report.pages.test_harm import LOST, NONE, made
 from ..review.samples import SAMPLES, SECRET
 from .served import GC_LOG, SLOW, alive, answering, serving, until
 

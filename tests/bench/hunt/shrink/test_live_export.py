@@ -42,14 +42,14 @@ def stale_reads(seed: int) -> Trial:
 @pytest.fixture(name="failing", scope="module")
 def fixture_failing(ray_session: RaySession, tmp_path_factory: pytest.TempPathFactory) -> tuple[Result, Trial, Path]:
     """The first of some live runs that fails as they should, its export, and its folder as ``bench run`` keeps it."""
-    from bench.cli import store
+    from bench.results import single_runs
 
     for seed in range(1, TRIES + 1):
         result, record = run_trial(stale_reads(seed), session=ray_session)
         if not result.violations:
             continue
         folder = tmp_path_factory.mktemp("live")
-        result, _ = store.keep(result, record.history, folder)
+        result, _ = single_runs.keep(result, record.history, folder)
         return result, exported(result.spec, result, record.history), folder
     pytest.fail(f"none of {TRIES} live runs of a leader that answers reads by itself was caught")
 

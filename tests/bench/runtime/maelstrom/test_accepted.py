@@ -13,7 +13,7 @@ from bench.cli import maelstrom
 from bench.cli.build import build_trial
 from bench.cli.command import command_of, same_trial
 from bench.errors import UsageError
-from bench.report.protocol_metrics import matters
+from bench.report.sentences.protocol_metrics import matters
 from bench.run import prepare
 from bench.runtime.ray.node.child import Child
 from bench.trial import claims, consistency

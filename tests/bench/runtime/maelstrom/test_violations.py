@@ -11,6 +11,7 @@ from typing import Any
 import pytest
 from msgspec.structs import replace as replace_fields
 
+from bench.assessment.assess import failed
 from bench.checkers.harm import sets
 from bench.checkers.harm.evidence import Evidence
 from bench.checkers.judging import judge
@@ -19,10 +20,9 @@ from bench.console import Console
 from bench.history.history import NOTHING, OK, Detail, History, HistoryBuilder
 from bench.history.routing import Routing
 from bench.history.storage import read_history, write_history
-from bench.report.history_text import history_text
+from bench.report.tables.history_text import history_text
 from bench.runtime.maelstrom.log import Log
 from bench.runtime.maelstrom.routing import SENT_TO, note_routing
-from bench.stats.assess import failed
 from bench.trial import Trial
 from bench.trial.record import Mark, RunRecord
 from bench.workload.spec import Workload

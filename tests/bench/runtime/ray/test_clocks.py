@@ -281,7 +281,7 @@ def test_generators_are_apart_where_machines_allow_it() -> None:
 SESSION = """
 from pathlib import Path
 import msgspec
-from bench.stats.assess import assess
+from bench.assessment.assess import assess
 from bench.checkers.registry import checks_for
 from bench.faults.spec import Crash
 from bench.history.clocks import views

@@ -12,13 +12,14 @@ import msgspec
 import pytest
 
 import bench
-from bench.cli.store import keep
+from bench.assessment.bias import doubts
 from bench.cli.violation import print_violation
 from bench.console import Console
 from bench.errors import UsageError
 from bench.history import HistoryBuilder
-from bench.report import violations
+from bench.report.pages import violations
 from bench.report.render import load
+from bench.results.single_runs import keep
 from bench.run import run_trial
 from bench.runtime.child import Scoped
 from bench.runtime.maelstrom.family import family
@@ -26,7 +27,6 @@ from bench.runtime.maelstrom.lines import Line, line_of
 from bench.runtime.ray.driver import messages
 from bench.runtime.ray.links.codec import encode_entries
 from bench.runtime.ray.node.tap import ARRIVED, FULL, LOST, SENT
-from bench.stats.bias import doubts
 from bench.trial.messages import STORED, as_text, read_recording
 from bench.trial.mutation import load_family
 from bench.trial.record import Recording, RunRecord

@@ -7,9 +7,9 @@ from pathlib import Path
 
 import pytest
 
+from bench.assessment.bias import STEAL
 from bench.runtime.ray.machine.bootstrap import file_system
 from bench.runtime.ray.machine.sensors import Disk, Sensor, Ticks, cpu_ticks, disk_under, steal_between, throttled
-from bench.stats.bias import STEAL
 
 
 def test_steal_is_the_eighth_figure(tmp_path: Path) -> None:

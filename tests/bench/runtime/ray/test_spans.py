@@ -8,11 +8,11 @@ from typing import Any
 
 import pytest
 
-from bench.cli.store import keep
 from bench.errors import UsageError
 from bench.faults.notation import parse_fault
 from bench.history.spans import STORED, Span, figures, hops, read_spans, write_spans
-from bench.report.spans import orders
+from bench.report.plotting.spans import orders
+from bench.results.single_runs import keep
 from bench.run import run_trial
 from bench.trial import Trial
 from bench.workload.spec import Workload

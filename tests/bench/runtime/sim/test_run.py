@@ -8,13 +8,13 @@ from typing import Any
 
 import pytest
 
+from bench.assessment.assess import judged
 from bench.faults.spec import AnyFault, ClockDrift, Crash, FullDisk, Nemesis, Partition, Pause
 from bench.history import OK
 from bench.network import Constant, Network, Uniform
 from bench.run import run_trial
 from bench.runtime.sim.recording import record_of
 from bench.runtime.sim.run import Simulation
-from bench.stats.assess import judged
 from bench.trial import Trial
 from bench.trial.record import RunRecord, events_of
 from bench.workload.spec import Workload

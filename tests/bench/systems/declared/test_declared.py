@@ -11,13 +11,13 @@ from typing import Any
 import pytest
 
 import bench
+from bench.assessment.assess import assess
 from bench.cli.build import RunOptions
 from bench.cli.systems import for_system
 from bench.errors import HarnessError, UsageError
 from bench.faults.notation import parse_fault
 from bench.network.latency import Constant
 from bench.network.spec import Network
-from bench.stats.assess import assess
 from bench.systems import description_of
 from bench.systems.declared import (
     Bound,

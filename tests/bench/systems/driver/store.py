@@ -9,8 +9,8 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
+from bench.assessment.assess import assess
 from bench.faults.notation import parse_fault
-from bench.stats.assess import assess
 from bench.systems.declared import (
     Capabilities,
     Cluster,

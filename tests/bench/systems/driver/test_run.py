@@ -9,12 +9,12 @@ from typing import Any, ClassVar
 
 import pytest
 
+from bench.assessment.assess import assess
 from bench.errors import UsageError
 from bench.faults.notation import parse_fault
 from bench.faults.spec import Nemesis
 from bench.network.latency import Constant
 from bench.network.spec import Network
-from bench.stats.assess import assess
 from bench.sweep import Options, Sweep
 from bench.systems.driver.family import family_of
 from bench.systems.driver.launching import run_system

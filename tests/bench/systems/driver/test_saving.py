@@ -12,10 +12,10 @@ from pathlib import Path
 
 import pytest
 
-from bench.cli.store import judge_partial
 from bench.errors import UsageError
 from bench.history.storage import read_history
 from bench.provenance import ROOT
+from bench.results.single_runs import judge_partial
 from bench.systems import system_named
 
 MISSING = system_named("redis").missing()

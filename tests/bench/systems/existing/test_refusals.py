@@ -12,8 +12,9 @@ import uvloop
 from click.testing import CliRunner
 
 import bench
-from bench.cli import main, store
+from bench.cli import main
 from bench.errors import UsageError
+from bench.results import single_runs
 from bench.systems.cassandra import existing as cassandra
 from bench.systems.cassandra.settings import CassandraSettings
 from bench.systems.existing.address import Endpoint, parse
@@ -134,7 +135,7 @@ def test_refusals(words: tuple[str, ...], sentence: str) -> None:
 
 def test_a_stored_trial_is_no_permission_to_connect() -> None:
     trial = Trial(protocol="redis", runtime="ray", nodes=1, connect=Existing(url=REDIS))
-    assert f"bench run redis --connect {REDIS}" in refusal("replay", str(store.begin(trial)), "--rerun")
+    assert f"bench run redis --connect {REDIS}" in refusal("replay", str(single_runs.begin(trial)), "--rerun")
     with pytest.raises(UsageError, match="contacted only when you name it"):
         bench.run_trial(trial)
 

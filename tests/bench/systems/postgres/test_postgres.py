@@ -7,11 +7,11 @@ import asyncio
 import msgspec
 import pytest
 
+from bench.assessment.assess import judged
 from bench.faults.notation import parse_fault
 from bench.network.latency import Constant
 from bench.run import run_trial
 from bench.runtime.ray.machine.alarm import Alarm
-from bench.stats.assess import judged
 from bench.systems.interface import Refused, Unsure
 from bench.systems.postgres.system import Postgres
 from bench.systems.proxy.links import Links

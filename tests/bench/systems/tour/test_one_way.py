@@ -10,7 +10,7 @@ import pytest
 
 import bench
 from bench.faults.tour import Step, Tour
-from bench.report.tour import happened, untried
+from bench.report.sentences.tour import happened, untried
 
 from ..own import files
 from ..own.conftest import namespaces, own_folder  # noqa: F401

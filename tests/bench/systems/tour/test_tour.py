@@ -57,7 +57,8 @@ def test_no_order_restarts_a_member_during_the_succession_of_leaders(seed: int) 
     behind = next(at for at, name in enumerate(names(trial)) if "fell behind" in name)
     firsts = [step.faults[0].partition(" at ")[0] for step in trial.tour.steps[behind + 1 : behind + 6]]
     assert firsts[0] == "cut servers>follower"
-    assert sorted(firsts[1:]) == ["cut leader>servers", "cut servers>leader", "partition isolate leader", "pause leader"]
+    of_the_leader = ["cut leader>servers", "cut servers>leader", "partition isolate leader", "pause leader"]
+    assert sorted(firsts[1:]) == of_the_leader
 
 
 @pytest.mark.parametrize("seed", range(1, 16))

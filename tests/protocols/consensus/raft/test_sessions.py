@@ -9,9 +9,9 @@ import msgspec
 import pytest
 
 from bench import make_trial
+from bench.assessment.assess import all_verdicts
 from bench.run import run_trial
 from bench.runtime.phases import liveness_verdict
-from bench.stats.assess import all_verdicts
 from bench.trial import Trial
 from bench.trial.record import Mark
 from bench.workload.spec import Workload

@@ -6,10 +6,10 @@ from typing import Any
 
 import pytest
 
+from bench.assessment.assess import promised
 from bench.errors import UsageError
 from bench.network import Exponential, Network
 from bench.run import run_trial
-from bench.stats.assess import promised
 from bench.trial import Trial
 from bench.trial.mutation import load_family
 from bench.trial.params import build_configs

@@ -1,0 +1,1 @@
+"""Reads users' files of text and tables, for histories, networks and measured durations alike."""

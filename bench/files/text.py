@@ -1,0 +1,174 @@
+"""The one place where the bytes of a file become text: compression, encodings, line ends, comments."""
+
+from __future__ import annotations
+
+import codecs
+import re
+from collections.abc import Iterator
+from functools import cached_property
+from pathlib import Path
+from typing import Final, NoReturn
+
+from ..errors import UsageError
+from ..limits import check_nesting
+from ..literal import one_line
+from .unpacking import PIECE, content
+
+_MARKS: Final = (  # longest first: the mark of UTF-32 begins with that of UTF-16
+    (codecs.BOM_UTF32_LE, "utf-32"), (codecs.BOM_UTF32_BE, "utf-32"), (codecs.BOM_UTF8, "utf-8-sig"),
+    (codecs.BOM_UTF16_LE, "utf-16"), (codecs.BOM_UTF16_BE, "utf-16"),
+)  # fmt: skip
+COMMENTS: Final = ("#", "//", ";", "```")
+
+
+def refuse(path: Path | str, line: int, reason: str) -> NoReturn:
+    """Refuse the file for what is in that line.
+
+    Raises:
+        UsageError: always.
+    """
+    raise UsageError(one_line(f"{path}, line {line}: {reason}"))
+
+
+class TextFile:
+    """A user's file of text.
+
+    Attributes:
+        path: of the file.
+        encoding: of its text; None if nobody said.
+        advice: what to do about a text in an unknown encoding.
+    """
+
+    def __init__(self, path: Path, encoding: str | None = None) -> None:
+        """Nothing is read yet.
+
+        Raises:
+            UsageError: there is no such encoding.
+        """
+        if encoding is not None:
+            try:
+                codecs.lookup(encoding)
+            except LookupError:
+                words = f"unknown encoding {encoding!r} (such as utf-8, utf-16, cp1252, latin-1, shift-jis, gb18030)"
+                raise UsageError(words) from None
+        self.path = path
+        self.encoding = encoding
+        self.advice = "save it as UTF-8"
+
+    @cached_property
+    def data(self) -> bytes:
+        """The bytes of the file, unpacked if it is compressed.
+
+        Raises:
+            UsageError: it is beyond a limit, or compressed and damaged.
+        """
+        return content(self.path)
+
+    @cached_property
+    def text(self) -> str:
+        """All of it, with ``\\n`` at the ends of lines.
+
+        Raises:
+            UsageError: it is in another encoding than it says, or than the user says.
+        """
+        found = self._decoded("strict")
+        assert found is not None
+        return found
+
+    def head(self, length: int) -> str:
+        """The first characters of the text, whatever bytes there may be."""
+        data = self.data[: 4 * length]
+        return _lines_ended(data.decode(self.encoding or _encoding(data), "replace"))[:length]
+
+    def is_utf8(self) -> bool:
+        """Whether it is to be read as UTF-8, with no mark in front."""
+        return self.encoding is None and _encoding(self.data) == "utf-8"
+
+    def pieces(self, size: int) -> Iterator[bytes]:
+        """The bytes of a file in UTF-8, whole lines at a time, with ``\\n`` between them and not at the end."""
+        data, start = self.data, 0
+        while start < len(data):
+            end = data.find(b"\n", start + size) + 1 or len(data)
+            piece, start = data[start:end], end
+            if b"\r" in piece:
+                piece = piece.replace(b"\r\n", b"\n").replace(b"\r", b"\n")
+            yield piece.removesuffix(b"\n")
+
+    def release(self) -> None:
+        """Free the memory of the bytes. They are read again if they are asked for."""
+        vars(self).pop("data", None)
+
+    def _decoded(self, errors: str) -> str:
+        data = self.data
+        encoding = self.encoding or _encoding(data)
+        try:
+            text = data.decode(encoding, errors)
+        except UnicodeDecodeError as error:
+            line = data.count(b"\n", 0, error.start) + 1
+            if self.encoding is not None or encoding != "utf-8":
+                refuse(self.path, line, f"this is not text in {encoding.upper()}")
+            word = re.split(rb"[\s\"',:{}\[\]]", data[max(0, error.start - 20) : error.start])[-1]
+            word += re.split(rb"[\s\"',:{}\[\]]", data[error.start : error.start + 20])[0]
+            words = f"this is not text in UTF-8: {word.decode('latin-1')!r} may be in an older code page"
+            refuse(self.path, line, f"{words}; {self.advice}")
+        return _lines_ended(text)
+
+    def lines(self, comments: tuple[str, ...] = COMMENTS, *, damaged: bool = False) -> Iterator[tuple[int, str]]:
+        """(number from 1, line without white space around it) of those that are neither blank nor a comment.
+
+        Args:
+            comments: what a comment begins with.
+            damaged: hand out lines that are not in the encoding too, with surrogates for the bytes that are not.
+        """
+        text = self._decoded("surrogateescape") if damaged else self.text
+        for number, line in enumerate(_split(text), 1):
+            line = line.strip()
+            if line and not line.startswith(comments):
+                yield number, line
+
+    def refuse(self, line: int, reason: str) -> NoReturn:
+        """Refuse it for what is in that line.
+
+        Raises:
+            UsageError: always.
+        """
+        refuse(self.path, line, reason)
+
+
+def _split(text: str) -> Iterator[str]:
+    """The lines, split off a piece at a time so that the text is not in memory twice."""
+    start = 0
+    while (end := text.find("\n", start + PIECE)) >= 0:
+        yield from text[start:end].split("\n")
+        start = end + 1
+    yield from text[start:].split("\n")
+
+
+def _lines_ended(text: str) -> str:
+    text = text.removeprefix("\ufeff").replace("\n\ufeff", "\n")  # files joined, each with its mark
+    return text.replace("\r\n", "\n").replace("\r", "\n") if "\r" in text else text
+
+
+def json_text(path: Path) -> str:
+    """A JSON file that is no history, in whichever encoding it was saved.
+
+    Raises:
+        UsageError: in none that is known, or it is beyond a limit.
+    """
+    source = TextFile(path)
+    check_nesting(source.text, path)
+    return source.text
+
+
+def decoded(data: bytes) -> str:
+    """Text of which only the ASCII matters, in whichever encoding it was saved. It raises nothing that quotes it."""
+    return _lines_ended(data.decode(_encoding(data), "replace"))
+
+
+def _encoding(data: bytes) -> str:
+    """By the mark in front, or by the zeros that UTF-16 puts between the letters of ASCII."""
+    for mark, name in _MARKS:
+        if data.startswith(mark):
+            return name
+    zeros = "".join("0" if each == 0 else "x" for each in data[:4])
+    return {"x0x0": "utf-16-le", "0x0x": "utf-16-be"}.get(zeros, "utf-8")

@@ -1,0 +1,1 @@
+"""Drawings of single runs and of violations, as SVG or as text."""

@@ -1,0 +1,1 @@
+"""Whole pages and files: the first screen, the index, Markdown, and the server that shows them."""

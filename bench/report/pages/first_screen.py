@@ -1,0 +1,267 @@
+"""The first screen of a report: a short answer and a short table. Pages, Markdown and the terminal share it."""
+
+from __future__ import annotations
+
+import shlex
+import textwrap
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field, replace
+from functools import cached_property, partial
+
+import msgspec
+
+from ...literal import one_line
+from ...results.answer import Comparison, sentences
+from ...results.decision import Ruling
+from ...results.grid import frozen, listed, same
+from ...results.mirror import shown
+from ...results.result import SweepResult
+from ...results.table import GAP, Table
+from ...results.terminal import terminal_width, wrapped_text
+from ...stats.contest import DECIDED, UNDECIDED, Form
+from ...summary import Group, Measure, Summary, summarize
+from ...summary.sweeps import measures_of
+from ...units import plural
+from ..benchmark import conditions, disturbance
+from ..benchmark.brief import WIDTH, brief_table
+from ..benchmark.table import scores_of
+from ..sentences import advice, capacity, single_trial
+from ..sentences.basis import basis
+from ..sentences.conclusions import alike_by, knee_lines
+from ..sentences.log_coverage import TO_TEST
+from ..sentences.recommendation import recommendation
+from ..sentences.wording import MARKS, TRADE_MARK
+from ..tables import model
+from ..tables.digest import MOST_ROWS, trial_digest
+
+COMMANDS = (TO_TEST, advice.TO_REPLAY)
+"""The lines that begin so are not wrapped, so that they can be copied."""
+MOST_CHARACTERS = 480
+"""Four lines of a page. A second sentence that would pass this is folded, to keep the plot on the first screen."""
+
+
+@dataclass(frozen=True)
+class Opening:
+    """How a report begins.
+
+    Attributes:
+        lead: the answer of the summary, or at most two sentences of a script's own.
+        rest: what the answer says beyond them, line by line.
+        table: at most :data:`MOST_ROWS` rows; None if there is nothing to tabulate.
+        note: how many trials the table rests on, how to read it, and how many rows it leaves out.
+        whole: the table with all its rows, if it was shortened.
+        warnings: sentences on harm, which are never folded.
+        scores: the table of the summary. Beside a script's own table it has only the cells that ran live.
+        facts: sentences on where and how the trials ran.
+        cautions: sentences on disturbed, overloaded, void and failed trials.
+        all_scores: makes the table of the summary with all its rows.
+        whole_note: the note of ``whole``.
+        command: for an undecided answer, the command line that decides it.
+        doubts: the cautions that could change the answer, to which a terminal keeps; None if any of them could.
+        mark: what ``table`` calls its marked row.
+        brief: makes the short form of ``scores`` for a width; None if there is none.
+    """
+
+    lead: str
+    rest: tuple[str, ...] = ()
+    table: Comparison | None = None
+    note: str = ""
+    whole: Comparison | None = None
+    warnings: tuple[str, ...] = ()
+    scores: Table | None = None
+    facts: tuple[str, ...] = ()
+    cautions: tuple[str, ...] = ()
+    all_scores: Callable[[], Table] | None = field(default=None, compare=False, repr=False)
+    whole_note: str = ""
+    command: str = ""
+    doubts: tuple[str, ...] | None = None
+    mark: str = Table.mark
+    brief: Callable[[int], Table] | None = field(default=None, compare=False, repr=False)
+
+    @classmethod
+    def of(
+        cls, lines: Sequence[str], table: Comparison | None, note: str = "", warnings: Sequence[str] = ()
+    ) -> Opening:
+        """The opening of an answer and a table of any length."""
+        lead, rest = split(lines)
+        if table is None or len(table.rows) <= MOST_ROWS:
+            return cls(lead, rest, table if table and table.rows else None, note, None, tuple(warnings))
+        rows = table.rows
+        first = sorted(range(len(rows)), key=lambda at: not (rows[at].recommended or rows[at].current))[:MOST_ROWS]
+        short = msgspec.structs.replace(table, rows=tuple(rows[at] for at in sorted(first)))
+        more = f"The whole table, with {plural(len(rows) - MOST_ROWS, 'more row')}, is below."
+        return cls(lead, rest, short, f"{note} {more}".strip(), table, tuple(warnings), whole_note=note)
+
+    def marked(self, table: Comparison) -> Table:
+        """``table`` or ``whole`` as it is shown."""
+        return replace(table.as_table(), mark=self.mark)
+
+    @cached_property
+    def first_table(self) -> Table | None:
+        """The table of the summary with which a page opens."""
+        return self.brief(WIDTH) if self.brief else self.scores
+
+    def tables(self) -> dict[str, Table]:
+        """Its tables with all their rows, to be saved: ``table`` is a script's own, and ``scores`` the summary's."""
+        found = {}
+        if own := self.whole or self.table:
+            found["table"] = replace(self.marked(own), note=self.whole_note if self.whole else self.note)
+        if self.scores is not None:
+            found["scores"] = self.all_scores() if self.all_scores else self.scores
+        return found
+
+    def text(self, *, with_scores: bool = True, full_table: bool = False) -> str:
+        """The end of a terminal's output. A terminal cannot fold, so the rest of the answer stands above the lead.
+
+        Args:
+            with_scores: if false, ``scores`` is left to the report, for a ``table`` that already has the same rows.
+            full_table: print ``scores`` with all its columns.
+        """
+        parts = ["\n".join(self.rest), self.lead]
+        if table := self.whole or self.table:
+            note = self.whole_note if self.whole else self.note  # a terminal shows all rows
+            lines = textwrap.wrap(one_line(note), terminal_width(), initial_indent=GAP, subsequent_indent=GAP)
+            parts.append("\n".join([table.as_table().text(terminal_width()), *lines]))
+        doubts = self.cautions if self.doubts is None else self.doubts
+        below = [" ".join(self.facts)] * bool(self.facts) + [*self.warnings, *doubts]
+        if self.scores is not None:
+            parts[1] = "\n".join(
+                one_line(each) if each.startswith(COMMANDS) else wrapped_text(each) for each in self.lead.splitlines()
+            )
+            if with_scores:
+                width = terminal_width() if full_table or self.brief is None else min(WIDTH, terminal_width())
+                scores = self.scores if full_table or self.brief is None else self.brief(width)
+                parts.append(scores.text(width))
+                below[:0] = filter(None, [scores.legend])
+            else:
+                below.append("The report also has the throughput, latency and harm of each setting.")
+            below = [wrapped_text(each) for each in below]
+        parts[1] += f"\nTo decide: {self.command}" * bool(self.command)  # not wrapped, so that it can be copied
+        end = "\n" * bool(table or self.scores)
+        return "\n\n".join(filter(None, parts)) + end + "".join(f"\n{each}" for each in below)
+
+
+def split(lines: Sequence[str]) -> tuple[str, tuple[str, ...]]:
+    """The first two sentences of some lines, and the lines that remain."""
+    left = [each for line in lines for each in line.splitlines() if each.strip()]
+    lead: list[str] = []
+    while left and len(lead) < 2:
+        sentence = sentences(left[0])[0]
+        # A sentence that ends in a colon introduces the lines after it, and stays with them.
+        if lead and (sentence.endswith(":") or len(lead[0]) + len(sentence) > MOST_CHARACTERS):
+            break
+        lead.append(sentence)
+        left[:1] = filter(None, [left[0].strip().removeprefix(sentence).strip()])
+    return (" " if lead and lead[0].endswith((".", "!", "?")) else "\n").join(lead), tuple(left)
+
+
+def _sizes(result: SweepResult) -> list[tuple[str, int]]:
+    """The world of each cell, and its complete trials."""
+    return [
+        (model.world(runtime), sum(row.result.trial == "complete" for row in rows))
+        for _, runtime, rows in model.groups(result)
+    ]
+
+
+def _race(result: SweepResult, form: Form | None, *, decidable: bool) -> list[str]:
+    """What ``--decide`` could not do."""
+    described = result.description
+    if described.decide and (form is None or described.saturation is not None):
+        return ["--decide had no effect, because this sweep does not choose between settings."]
+    return ["The race ended before it was decided."] * (described.decide and decidable)
+
+
+def _decidable(ruling: Ruling | None) -> bool:
+    """Whether more trials could settle an undecided answer."""
+    if ruling is None or ruling.form != UNDECIDED:
+        return False
+    return any(each.form == UNDECIDED and not each.futile for each in ruling.decisions)
+
+
+def _unmeasured(result: SweepResult, summary: Summary) -> list[str]:
+    """The names in ``--show`` that a script turned out not to measure."""
+    own = dict.fromkeys(name for row in result.rows for name in row.result.figures if "." not in name)
+    missing = [each.name for each in summary.asked if not any(group.estimate(each) for group in summary.groups)]
+    return [f"No trial measured {listed(missing)}. The script measures {listed([*own])}."] * bool(missing and own)
+
+
+def _deciding_command(result: SweepResult) -> str:
+    """The command that races the settings of a stored sweep; empty for sweeps that were joined."""
+    if not result.description.resume or result.sources:
+        return ""
+    return f"{result.description.resume} --out {shlex.quote(shown(result.folder))} --decide"
+
+
+def _leaders(ruling: Ruling, groups: Sequence[Group]) -> list[Group]:
+    leaders = [each.leader for each in ruling.decisions if each.leader is not None]
+    points = [{axis: frozen(value) for axis, value in each.items()} for each in leaders]  # a stored range is a list
+    return [each for each in groups if each.runtime == ruling.runtime and any(same(each.point, at) for at in points)]
+
+
+def _unmarked(table: Comparison) -> Comparison:
+    rows = tuple(msgspec.structs.replace(row, recommended=False) for row in table.rows)
+    return msgspec.structs.replace(table, rows=rows)
+
+
+def opening(result: SweepResult, answer: str, table: Comparison | None, ruling: Ruling | None = None) -> Opening:
+    """The opening of a sweep or a single trial. Where a script gives no answer or no table, the summary does.
+
+    ``ruling`` has the decisions behind an answer of the summary. Without it, the answer is a script's own.
+    """
+    trials = len(result.rows)
+    if ruling is not None and ruling.trials != trials:  # the sweep has been resumed since
+        answer, ruling = "", None
+    method, doubts, result = capacity.method(result), capacity.doubts(result), result.judged
+    described, trial, groups = result.description, single_trial.only(result), conditions.benchmarked(result)
+    violations, lines = [*advice.violated(result), *advice.hindered(result)], answer.strip().splitlines()
+    if doubts and not any(row.result.capacity for row in result.rows):  # that no rate held is then the answer
+        violations, doubts = [*violations, *doubts], []
+    note, scores = "", None
+    measures: Sequence[Measure] = ()
+    deciding: Sequence[Measure] = ()
+    raced: list[str] = []
+    reason, brief, mark = advice.first_violation(result), None, MARKS[DECIDED]
+    if trial is not None and trial.protocol and not groups and table is None:
+        table = trial_digest(trial)
+        lines = [*violations, *lines] if lines else [single_trial.answer(trial)]
+        violations, reason, ruling = [], [], None
+    elif table is None or not lines or ruling or described.want or described.decide or described.shown:
+        summary = summarize(result)
+        groups, searched = list(summary.groups), described.saturation is not None
+        if result.rows and searched:
+            lines = lines or knee_lines(result)
+        elif not lines:
+            lines = recommendation(summary).splitlines() if result.rows else ["No trial has finished."]
+            ruling = summary.stored(trials)
+        raced = _race(result, ruling.form if ruling else summary.form, decidable=_decidable(ruling))
+        doubts = [*doubts, *_unmeasured(result, summary)]
+        if ruling is not None:
+            mark = TRADE_MARK if summary.trades else MARKS[ruling.form or DECIDED]
+            table = table and _unmarked(table)  # the script chose without knowing the goal
+        summary = summary.answering
+        winners = _leaders(ruling, summary.groups) if ruling else []
+        measures = summary.measures
+        deciding = disturbance.deciding(summary) if ruling else ()
+        scores = partial(scores_of, summary.groups, summary.columns, winners) if groups else None
+        brief = partial(brief_table, summary, winners) if groups else None
+    else:
+        measures = measures_of(groups, described.shown)
+        scores = partial(scores_of, groups, measures) if groups else None
+        note = basis(_sizes(result), alike_by=alike_by(result))
+    found = Opening.of([*violations, *lines], table, note, advice.harmed(result))
+    if ruling is not None:  # its last sentences qualify the first, so none is folded away
+        found = replace(found, lead="\n".join([*violations[:1], *reason, *violations[1:], *lines]), rest=())
+    elif reason:
+        found = replace(found, lead="\n".join([found.lead, *reason]))
+    marked = partial(replace, mark=mark)
+    found = replace(
+        found,
+        command=_deciding_command(result) if _decidable(ruling) else "",
+        brief=(lambda width: marked(brief(width))) if brief else None,
+        scores=marked(scores()) if scores else None,
+        all_scores=(lambda: marked(scores(whole=True))) if scores else None,
+        facts=(*method, *conditions.facts(result, groups), *raced),
+        doubts=(*doubts, *conditions.doubts(result, groups, deciding or measures)),
+        cautions=(*doubts, *conditions.cautions(result, groups, measures)),
+    )
+    return replace(found, rest=()) if found.rest == (single_trial.CLEAN,) else found  # the headline has said that

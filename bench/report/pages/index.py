@@ -1,0 +1,325 @@
+"""The index over all runs of a folder: what each asked, what came out, and the way to its report."""
+
+from __future__ import annotations
+
+from collections import Counter
+from dataclasses import dataclass, replace
+from datetime import UTC, datetime
+from pathlib import Path
+from typing import Any
+
+import msgspec
+
+from ... import limits
+from ...atomic import write_file
+from ...checkers.harm import Harm, told
+from ...errors import UsageError
+from ...files.text import json_text
+from ...history.parquet import read_table
+from ...results.answer import ANSWER
+from ...results.files import report_damage
+from ...results.harmed import Harmed
+from ...results.single_runs import RESULT, TRIAL, is_run
+from ...results.store import TRIALS_OF_PART, Description, RunFolder
+from ...trial import Result, Trial
+from ...units import plural
+from ..sentences import single_trial
+from ..tables.model import totals_of
+from .answer import load as load_answer
+from .first_screen import split
+from .harm import headline
+
+SWEEP, STUDY = "sweep.json", "study.json"
+
+
+@dataclass(frozen=True)
+class Entry:
+    """A run in the index.
+
+    Attributes:
+        name: of its folder.
+        when: when it began, for people; empty if that is not known.
+        title: its question, or what was run.
+        answer: the first words of its report.
+        kind: ``sweep``, ``study``, ``answer``, ``live trial``, ``simulated trial``.
+        word: its verdict: ``valid``, ``invalid``, ``unknown``; empty if nothing has been judged.
+        badges: (text, look).
+        trouble: why it cannot be shown; its report cannot be either.
+        report: address of its report, empty where there is none.
+        caveat: why it is amber although no check failed: ``harm`` or ``unchecked``; else empty.
+        harm: what was lost, ``none``, or ``not measured``; empty for a run that has no harm of its own.
+        safety: of an answer that has one.
+        look: the class that colours such an answer.
+    """
+
+    name: str
+    when: str = ""
+    title: str = ""
+    answer: str = ""
+    kind: str = ""
+    word: str = ""
+    badges: tuple[tuple[str, str], ...] = ()
+    trouble: str = ""
+    report: str = ""
+    caveat: str = ""
+    harm: str = ""
+    safety: str = ""
+    look: str = ""
+
+    @property
+    def verdict(self) -> str:
+        """How it ended, in a few words."""
+        if self.trouble:
+            return "unreadable"
+        notable = [text.lstrip("✗?▲ ") for text, look in self.badges if look in ("invalid", "unknown")]
+        if not any(look == "invalid" for _, look in self.badges) and self.word:
+            notable.insert(0, "safety not checked" if self.caveat == "unchecked" else self.word)
+        plain = "answered" if self.kind == "answer" else "safety not checked" if self.caveat == "unchecked" else "ended"
+        return ", ".join(notable) or plain
+
+    @property
+    def size(self) -> str:
+        """``44 trials``; empty for a single trial and for an answer."""
+        return next((text for text, look in self.badges[:1] if not look and text[0].isdigit()), "")
+
+
+class Study(msgspec.Struct, frozen=True):
+    """Of a tuning study, what the list says: its report is made elsewhere."""
+
+    question: str
+    answer: tuple[str, ...] = ()
+    finished: bool = False
+    trials: int = 0
+    violations: int = 0
+    sittings: tuple[dict[str, Any], ...] = ()
+    harmful: int = 0
+    unchecked: int = 0
+
+
+class _Trial(msgspec.Struct, frozen=True):
+    """The fields of a sweep's result that the list needs; decoding skips the rest, which is large."""
+
+    protocol: str
+    runtime: str
+    trial: str
+    verdict: str
+    checks: dict[str, str]
+    harm: dict[str, Harm] = {}
+
+
+def entries(root: Path) -> list[Entry]:
+    """Every run directly below ``root``, the latest first; one that cannot be read says so and hides no other.
+
+    Links are not followed: what is below ``root`` is all there is.
+    """
+    if not root.is_dir():
+        return []
+    found = []
+    for folder in root.iterdir():
+        if folder.name.startswith(".") or folder.is_symlink() or not folder.is_dir() or not is_run(folder):
+            continue
+        try:
+            found.append(entry(folder))
+        except (UsageError, OSError, msgspec.MsgspecError, ValueError) as error:
+            trouble = " ".join(without_root(str(error), root).split())
+            found.append(Entry(folder.name, when=_changed(folder), trouble=trouble))
+    return sorted(found, key=lambda each: (each.when, each.name), reverse=True)
+
+
+def without_root(message: str, root: Path) -> str:
+    """The message with its files named from the folder of the runs on, so that a page does not say where that is."""
+    for spelled in (root.resolve(), root.absolute(), root):
+        if spelled.name:
+            message = message.replace(f"{spelled}/", "")
+    return message
+
+
+def entry(folder: Path) -> Entry:
+    """What the index says of one run.
+
+    Raises:
+        UsageError: its files are links, or not what they should be.
+        OSError: they cannot be read.
+        msgspec.MsgspecError: they are of another version.
+    """
+    linked = next((each.name for each in folder.iterdir() if each.is_symlink()), None)
+    if linked is not None:
+        raise UsageError(f"{linked} is a link, which may lead out of the folder: it is not followed")
+    if (folder / SWEEP).is_file():
+        return _sweep(folder)
+    if (folder / STUDY).is_file():
+        return _study(folder)
+    if (folder / ANSWER).is_file():
+        return _answer(folder)
+    if (folder / RESULT).is_file():
+        result = msgspec.json.decode(json_text(folder / RESULT), type=Result)
+        harmed, first = Harmed.of([result]), headline(result)
+        badges = harmed.badges() if result.error is None and result.trial == "complete" else totals_of([result])[1:]
+        return Entry(
+            folder.name,
+            when=_minute(str(result.provenance.get("time", ""))) or _changed(folder),
+            title=_trial_title(result.spec),
+            answer=(f"{first}. " if first and first.caveat else "") + single_trial.answer(result),
+            kind="live trial" if result.runtime == "ray" else "simulated trial",
+            word=result.verdict,
+            badges=tuple(badges),
+            caveat=_caveat(result.verdict, harmed),
+            harm=_harm(harmed),
+        )
+    trial = msgspec.json.decode(json_text(folder / TRIAL), type=Trial)
+    return Entry(
+        folder.name,
+        when=_changed(folder),
+        title=_trial_title(trial),
+        answer="It has not ended, or was interrupted: what its clients saw is all there is.",
+        kind="live trial" if trial.runtime == "ray" else "simulated trial",
+        badges=(("not ended", "unknown"),),
+    )
+
+
+def _caveat(word: str, harmed: Harmed) -> str:
+    if word in ("invalid", "unknown"):
+        return ""
+    return "harm" if harmed.harmful else "unchecked" if harmed.unchecked else ""
+
+
+def _harm(harmed: Harmed) -> str:
+    if harmed.harmful:
+        return told(harmed.total) or f"in {harmed.harmful:,} of {plural(harmed.trials, 'trial')}"
+    return "none" if harmed.total else "not measured"
+
+
+def _trial_title(trial: Trial) -> str:
+    mutant = f" with the mistake {trial.mutant}" if trial.mutant else ""
+    nodes = f"{trial.nodes} node{'s' if trial.nodes != 1 else ''}"
+    return f"{trial.protocol}{mutant}, {nodes}, seed {trial.seed}"
+
+
+def _sweep(folder: Path) -> Entry:
+    from ..render import kept_in
+
+    description = RunFolder(folder).description()
+    assert description is not None
+    trials = _trials(folder, description)
+    words, runtimes = Counter(each.verdict for each in trials), Counter(each.runtime for each in trials)
+    uncounted, harmed = sum(each.trial != "complete" for each in trials), Harmed.of(trials)
+    total = sum(words.values())
+    badges = [(plural(total, "trial"), "")]
+    badges += [(f"✗ {plural(words['invalid'], 'violation')}", "invalid")] * bool(words["invalid"])
+    badges += harmed.badges()
+    badges += [(f"{uncounted:,} void or failed", "unknown")] * bool(uncounted)
+    badges += [("not ended", "unknown")] * (not description.finished)
+    word = "invalid" if words["invalid"] else "valid" if words["valid"] else "unknown" if words["unknown"] else ""
+    answer = split([kept_in(folder).answer])[0].replace("\n", " ")
+    if harmed.harmful:
+        answer = f"{answer} There was {harmed.text()}.".lstrip()
+    worlds = " and ".join(name for name, runtime in (("simulated", "sim"), ("live", "ray")) if runtimes[runtime])
+    sitting = description.sittings[-1] if description.sittings else {}
+    return Entry(
+        folder.name,
+        when=_minute(str(sitting.get("time", ""))) or _changed(folder),
+        title=description.question,
+        answer=answer or ("" if total else "No trial has finished."),
+        kind=f"sweep, {worlds}" if worlds else "sweep",
+        word=word,
+        badges=tuple(badges),
+        caveat=_caveat(word, harmed),
+        harm=_harm(harmed),
+    )
+
+
+def _study(folder: Path) -> Entry:
+    study = msgspec.json.decode(json_text(folder / STUDY), type=Study)
+    badges = [(plural(study.trials, "trial"), "")]
+    badges += [(f"✗ {plural(study.violations, 'violation')}", "invalid")] * bool(study.violations)
+    harmed = Harmed(study.trials, study.harmful, study.unchecked, {})
+    badges += harmed.badges()
+    badges += [("not ended", "unknown")] * (not study.finished)
+    sitting = study.sittings[-1] if study.sittings else {}
+    return Entry(
+        folder.name,
+        when=_minute(str(sitting.get("time", ""))) or _changed(folder),
+        title=study.question,
+        answer=split(study.answer)[0].replace("\n", " "),
+        kind="study",
+        word="invalid" if study.violations else "",
+        harm=_harm(harmed) if study.harmful else "",
+        caveat=_caveat("invalid" if study.violations else "", harmed),
+        badges=tuple(badges),
+    )
+
+
+def _answer(folder: Path) -> Entry:
+    found = load_answer(folder)
+    badges = {"invalid": "✗ a protocol broke its promise", "unknown": "no trial had a verdict"}
+    return Entry(
+        folder.name,
+        when=_minute(str(found.provenance.get("time", ""))) or _changed(folder),
+        title=found.title,
+        answer=found.recommendation,
+        kind="answer",
+        # A green mark would read as "your setting is safe", which the verdict of the trials does not say.
+        word=found.verdict if found.verdict in badges else "",
+        badges=((badges[found.verdict], found.verdict),) if found.verdict in badges else (),
+        safety=found.safety or "",
+        look=found.look,
+    )
+
+
+def _trials(folder: Path, description: Description) -> list[_Trial]:
+    """The trials of a sweep's latest code version, each once."""
+    import pyarrow as pa
+
+    decoder = msgspec.json.Decoder(_Trial)
+    found: dict[str, _Trial] = {}
+    for file in sorted((folder / "trials").glob("part-*.parquet")):
+        if file.is_symlink():
+            continue
+        try:
+            table = read_table(file, ["key", "code_version", "result"], rows=limits.TRIALS)
+        except (pa.ArrowInvalid, OSError):
+            report_damage(file, TRIALS_OF_PART)
+            continue
+        for row in table.to_pylist():
+            if row["code_version"] == description.code_version:
+                limits.check_nesting(row["result"], file)
+                found[row["key"]] = decoder.decode(row["result"])
+    return list(found.values())
+
+
+def _minute(time: str) -> str:
+    return time[:16].replace("T", " ")
+
+
+def _changed(folder: Path) -> str:
+    return datetime.fromtimestamp(folder.stat().st_mtime, UTC).strftime("%Y-%m-%d %H:%M")
+
+
+def page(root: Path, listed: list[Entry]) -> str:
+    """The HTML of the index. ``listed``: with the addresses of the reports."""
+    from ..render import environment
+
+    del root  # a page does not say where its files are
+    return str(environment().get_template("index.html").render(entries=listed))
+
+
+def write(root: Path) -> Path:
+    """``index.html`` beside the runs, linking the reports that have been written.
+
+    Raises:
+        UsageError: there is no such folder, or it cannot be written to.
+    """
+    if not root.is_dir():
+        raise UsageError(f"there is no folder {root}: 'bench run' and 'bench sweep' make it")
+    from urllib.parse import quote
+
+    listed = [
+        replace(each, report=f"{quote(each.name)}/report.html" if (root / each.name / "report.html").is_file() else "")
+        for each in entries(root)
+    ]
+    file = root / "index.html"
+    try:
+        write_file(file, page(root, listed))
+    except OSError as error:
+        raise UsageError(f"the index cannot be written to {file}: {error.strerror}") from None
+    return file

@@ -1,0 +1,196 @@
+"""``report.md``: the same answer, figures and tables for a README, with the figures as PNG files beside it."""
+
+from __future__ import annotations
+
+import html
+import re
+from collections.abc import Sequence
+from pathlib import Path
+
+from ...atomic import write_file
+from ...errors import UsageError
+from ...explanation.found import Explanation
+from ...results.result import SweepResult
+from ...results.table import Table
+from ..plots import on_white
+from ..plotting.panels import general_panels
+from ..plotting.panels import panels as first_panels
+from ..render import OWN, Kept, draw_png, kept_in, provenance_of
+from ..sentences import live, setup, single_trial
+from ..tables import explained, flagged, model
+from ..tables.table_files import MOST_ROWS as MOST_ROWS
+from ..tables.table_files import plain as plain
+from ..tables.table_files import table as table
+from . import harm, violations
+from .first_screen import Opening
+
+FOLDER = "figures"
+
+
+def write_markdown(
+    result: SweepResult, out: Path, kept: Kept | None = None, explanation: Explanation | None = None
+) -> Path:
+    """Write the Markdown and its figures.
+
+    Args:
+        result: of a sweep, or of a single trial.
+        out: the file; figures go to ``figures/`` beside it.
+        kept: what the sweep's script concluded; without, what is kept in its folder.
+        explanation: where the time of its requests went.
+
+    Returns:
+        ``out``.
+
+    Raises:
+        UsageError: it cannot be written.
+    """
+    kept = kept_in(result.folder) if kept is None else kept
+    try:
+        figures = _figures(result, kept, out.parent / FOLDER)
+        where = "" if explanation is None else _explained(explanation, out.parent / FOLDER)
+        write_file(out, text(result, kept, figures) + where)
+    except OSError as error:
+        raise UsageError(f"the report cannot be written to {out}: {error.strerror}") from None
+    return out
+
+
+def text(result: SweepResult, kept: Kept, figures: Sequence[tuple[str, str, str]] = ()) -> str:
+    """The Markdown. ``figures``: (title, caption, address)."""
+    trial = single_trial.only(result)
+    parts = [f"## {plain(result.description.question)}"]
+    if trial is not None and (headline := harm.headline(trial)) is not None:
+        parts.append(f"**{headline.word}**{plain(headline.caveat)}")
+    top = kept.opening(result)
+    lead, *below = first_screen(top)
+    parts += [lead, f"To decide: {_code(top.command)}" * bool(top.command), *below]
+    parts += [f"⚠️ {plain(line)}" for line in top.warnings if trial is None]
+    parts += plots(figures[:1])
+    parts.append(" · ".join(plain(words) for words, _ in model.totals(result)))
+    broken, total = violations.listed(result)
+    if broken:
+        parts.append("### Violations")
+        more = f"\n\nThe first {len(broken)} of {total}." if total > len(broken) else ""
+        parts.append("\n".join(_violation(each) for each in broken) + more)
+    if (lost := harm.total_table(result)) is not None:
+        parts += ["### Harm", table(lost)] if result.harmful else [folded("Harm", [table(lost)])]
+    if top.brief and top.scores:
+        parts.append(folded("The full table", _with_note(top.scores)))
+    details = "\n".join(f"- {plain(line)}" for line in (*top.rest, *kept.details))
+    parts.append(folded("Details", [table(top.whole.as_table(), most=None) if top.whole else "", details]))
+    parts.append(folded("More plots", plots(figures[1:])))
+    parts.append(folded("Results", _results(result)))
+    if result.rows:
+        parts.append(folded("Verdicts", [table(model.matrix(result))]))
+    parts.append(folded("Trials to look at", [*map(_flagged, flagged.groups(result))]))
+    floor = live.floor_table(result.rows)
+    if floor is not None:
+        parts.append(folded("Floor of the machine", [live.cores_sentence(result.rows), table(floor)]))
+    facts = setup.setup(result) + provenance_of(result)
+    parts.append(folded("Provenance", ["\n".join(f"- {plain(name)}: {plain(words)}" for name, words in facts)]))
+    return "\n\n".join(part for part in parts if part) + "\n"
+
+
+def first_screen(top: Opening) -> list[str]:
+    """The paragraphs of the answer, its table and its conditions."""
+    parts = [plain(top.lead)]
+    if top.table is not None:
+        parts += [table(top.marked(top.table)), f"*{plain(top.note)}*" * bool(top.note)]
+    if top.first_table is not None:
+        parts += _with_note(top.first_table)
+    parts += [plain(" ".join(top.facts)), *(f"⚠️ {plain(line)}" for line in top.cautions)]
+    return parts
+
+
+def _with_note(scores: Table) -> list[str]:
+    return [table(scores), f"*{plain(scores.note)}*" * bool(scores.note)]
+
+
+def folded(title: str, parts: Sequence[str]) -> str:
+    """A section that opens on a click; nothing if it would be empty."""
+    summary = f"<details><summary>{html.escape(' '.join(title.split()))}</summary>"
+    return "\n\n".join([summary, *filter(None, parts), "</details>"]) if any(parts) else ""
+
+
+def plots(figures: Sequence[tuple[str, str, str]]) -> list[str]:
+    """The paragraphs of figures, each given as title, caption and address."""
+    parts = []
+    for title, caption, address in figures:
+        parts += [f"### {plain(title)}", f"![{plain(title)}]({address})", f"*{plain(caption)}*" * bool(caption)]
+    return parts
+
+
+def _results(result: SweepResult) -> list[str]:
+    trial, bound = single_trial.only(result), live.bound_sentence(result.rows)
+    parts = []
+    if trial is not None and trial.error is None:
+        parts.append(table(single_trial.key_figures(trial)))
+    elif result.rows and trial is None:
+        parts.append(table(model.cell_table(result)))
+        parts.append(
+            "*Medians over complete trials; in brackets the 95% interval, or the range of up to 5 trials. Latency "
+            "is measured from the intended start.*"
+        )
+    return [*parts, f"▲ {plain(bound)}" * bool(bound)]
+
+
+def _explained(found: Explanation, folder: Path) -> str:
+    """The section on where the time goes, with its bars drawn into the folder."""
+    parts = [f"### {explained.TITLE}", *map(plain, found.notes)]
+    for number, (part, panel) in enumerate(zip(explained.parts(found), explained.panels(found), strict=True)):
+        parts += [table(part.table), *map(plain, part.sentences)]
+        if draw_png(panel, target := folder / f"split-{number}.png"):
+            parts.append(f"![{plain(panel.title)}]({FOLDER}/{target.name})")
+    for title, pair in explained.examples(found):
+        parts.append(folded(title, [f"{plain(each.title)}\n\n{table(each.steps)}" for each in pair]))
+    return "\n" + "\n\n".join(parts) + "\n"
+
+
+def _violation(each: violations.Shown) -> str:
+    lines = [f"- **{plain(each.title)}**"]
+    lines += [f"  - {plain(one.name)}{f': {plain(one.reason)}' if one.reason else ''}" for one in each.broken]
+    return "\n".join([*lines, *[f"  - `{each.command}`"] * bool(each.command)])
+
+
+def _flagged(group: flagged.Group) -> str:
+    """Folded, as there may be thousands."""
+    lines = [
+        f"- seed {each.seed}: {plain(each.what)}" + (f": {_code(each.command)}" if each.command else "")
+        for each in group.trials
+    ]
+    return folded(f"{group.title}: {group.counts}", ["\n".join(lines)])
+
+
+def _code(words: str) -> str:
+    """A code span, with more backticks around it than it has in a row."""
+    fence = "`" * (1 + max(map(len, re.findall("`+", words)), default=0))
+    return f"{fence}{words}{fence}"
+
+
+def _figures(result: SweepResult, kept: Kept, folder: Path) -> list[tuple[str, str, str]]:
+    """Draw what can be drawn again, and copy what was drawn when the sweep ended."""
+    from ..plotting.commitments import panels as in_doubt
+    from ..plotting.spans import panels as traced
+    from ..plotting.time_series import panels as over_time
+
+    folder.mkdir(parents=True, exist_ok=True)
+    made = []
+    for number, panel in enumerate(first_panels(result)):
+        target = folder / f"benchmark-{number}.png"
+        if draw_png(panel, target):
+            made.append((panel.title, panel.caption, f"{FOLDER}/{target.name}"))
+    for number, (title, caption, svg) in enumerate(kept.figures):
+        source, target = result.folder / OWN.format(number), folder / f"own-{number}.png"
+        if not source.is_file():  # of a sweep that ended before they were kept
+            if not svg:
+                continue
+            target = target.with_suffix(".svg")
+            write_file(target, on_white(svg))
+        elif source.resolve() != target.resolve():
+            write_file(target, source.read_bytes())
+        made.append((title, caption, f"{FOLDER}/{target.name}"))
+    drawn = traced(result) + over_time(result) + in_doubt(result) + general_panels(result, curves=not kept.figures)
+    for number, panel in enumerate(drawn):
+        target = folder / f"general-{number}.png"
+        if draw_png(panel, target):
+            made.append((panel.title, panel.caption, f"{FOLDER}/{target.name}"))
+    return made

@@ -1,0 +1,111 @@
+"""The files of a published result that people read: its answer and table as Markdown, its cells, and its plots."""
+
+from __future__ import annotations
+
+import re
+import shutil
+from collections.abc import Iterable
+from pathlib import Path
+
+from ...atomic import write_file
+from ...errors import UsageError
+from ...literal import to_csv
+from ...results.answer import Comparison
+from ...results.result import Conclusion, Panel, SweepResult
+from ...results.table import Table
+from ..plotting.panels import general_panels
+from ..plotting.panels import panels as first_panels
+from ..render import draw_png
+from ..sentences import advice
+from ..tables.model import groups
+from . import markdown
+from .downloads import cells_frame
+from .first_screen import Opening, opening
+
+COLOURS = 128
+"""A plot with a palette of this size looks the same and takes a third of the bytes."""
+
+
+def write_files(result: SweepResult, conclusion: Conclusion, folder: Path) -> None:
+    """Write them into an empty folder.
+
+    Raises:
+        UsageError: a plot cannot be drawn.
+    """
+    for own in (*result.folder.glob("*.csv"), *result.folder.glob("*.png")):  # what the script's conclude wrote
+        shutil.copyfile(own, folder / own.name)
+    # The answer counts the violations whatever the script says. The names of their cells would crowd out the rest.
+    counted = advice.violated(result, by_cell=False)
+    cells = [each for each in advice.violated(result) if each not in counted]
+    answer = [*conclusion.answer.splitlines(), *counted, *advice.harmed(result)]
+    top = opening(result, conclusion.answer, conclusion.table, conclusion.ruling)
+    table: Comparison | Table | None = conclusion.table
+    about = [" ".join(top.facts), *top.cautions]
+    if top.scores is None:
+        answer += about
+    elif table is None:
+        table = top.scores
+        answer += [*about, top.scores.note]
+    else:
+        answer += [" ".join(result.description.stated), *top.cautions]
+        write_benchmark(top, folder)
+    write_texts(answer, table, [*cells, *conclusion.details, *result.uncounted()], folder)
+    _write(folder / "cells.csv", _cells(result))
+    write_plots([*conclusion.panels, *first_panels(result)] or general_panels(result, curves=True)[:1], folder)
+
+
+def write_benchmark(top: Opening, folder: Path) -> None:
+    """Write the table of a benchmark and its conditions, if there is one, for an answer with a table of its own."""
+    if top.scores is not None:
+        about = _prose([top.scores.note, " ".join(top.facts), *top.cautions])
+        _write(folder / "benchmark.md", "\n\n".join([markdown.table(top.scores, most=None, published=True), *about]))
+
+
+def write_texts(answer: Iterable[str], table: Comparison | Table | None, details: Iterable[str], folder: Path) -> None:
+    """Write the paragraphs of an answer, its table and its details as Markdown."""
+    _write(folder / "answer.md", "\n\n".join(_prose(answer)))
+    _write(folder / "details.md", "\n".join(f"- {each}" for each in _prose(details)))
+    if table is not None:
+        drawn = table.as_table() if isinstance(table, Comparison) else table
+        _write(folder / "table.md", markdown.table(drawn, most=None, published=True))
+
+
+def _write(file: Path, text: str) -> None:
+    if text:
+        write_file(file, text.rstrip() + "\n", errors="backslashreplace")
+
+
+def write_plots(panels: Iterable[Panel], folder: Path) -> None:
+    """Write ``plot-1.png`` and so on.
+
+    Raises:
+        UsageError: a plot cannot be drawn.
+    """
+    from PIL import Image
+
+    for number, panel in enumerate(panels, 1):
+        file = folder / f"plot-{number}.png"
+        if not draw_png(panel, file):
+            raise UsageError(f"nothing is published, as the plot {panel.title!r} cannot be drawn: the report says why")
+        with Image.open(file) as image:
+            small = image.convert("RGB").quantize(COLOURS, Image.Quantize.MAXCOVERAGE, dither=Image.Dither.NONE)
+        small.save(file, optimize=True)
+
+
+def _prose(sentences: Iterable[str]) -> list[str]:
+    return [re.sub(r"([*<\[])", r"\\\1", each) for each in sentences if each]
+
+
+def _cells(result: SweepResult) -> str:
+    """The cells as a report offers them, with the median and the mean of each metric that the script adds."""
+    listed = cells_frame(result)
+    frame = result.complete()
+    own = dict.fromkeys(name for row in result.rows for name in row.result.figures if "." not in name)
+    parts = [frame[(frame["cell"] == cell) & (frame["runtime"] == runtime)] for cell, runtime, _ in groups(result)]
+    more = {
+        f"{name}_{how}": [part[name].astype(float).dropna().agg(how) for part in parts]
+        for name in own
+        for how in ("median", "mean")
+        if f"{name}_{how}" not in listed and name not in result.axes
+    }
+    return to_csv(listed.assign(**more).dropna(axis="columns", how="all"), float_format="%.6g")

@@ -1,0 +1,497 @@
+"""The decisions of a summary in words: in full if the user asked for a choice, and otherwise in short."""
+
+from __future__ import annotations
+
+import math
+from collections import Counter
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+from itertools import islice, pairwise
+
+from ...metrics.longest_outage import had_fault
+from ...metrics.troubles import NO_REASON, OTHER_REASONS
+from ...results.figure import LATENCIES
+from ...results.grid import axis_title, listed, show
+from ...stats.contest import DECIDED, EQUAL, UNDECIDED
+from ...stats.significance import FEWEST
+from ...summary import Decision, Group, Measure, Summary
+from ...summary.cells import split_by
+from ...summary.choice import Cause, sample_of
+from ...summary.judging import Outcome
+from ...summary.metrics import THROUGHPUT, UNSERVED, measure
+from ...summary.promises import differing_promises
+from ...summary.trends import in_order
+from ...trial.capacity import CAPACITY
+from ...units import plural
+from . import unresolved, wording
+from .cell_names import cells_text
+from .phrases import (
+    NAMED,
+    Stated,
+    as_sentence,
+    best_of,
+    better_word,
+    capitalized,
+    difference_text,
+    noun_of,
+    outcome_noun,
+    setting_of,
+    some_of,
+    value_of,
+    what_it_did,
+    where_of,
+)
+from .trade import loss_text, trade_text
+
+PATIENCE = ("election_timeout", "failover_timeout", "threshold", "session", "lease_s", "ttl")
+"""In the names of the parameters that say how soon a server or a client is taken for dead."""
+_WORSE = {"shorter": "longer", "lower": "higher", "higher": "lower"}
+
+
+def choice_text(summary: Summary, stated: Stated) -> str:
+    """The choice that the user asked for. Its first words say whether it is decided, equal or undecided."""
+    if len(summary.decisions) > 1:
+        return _by_condition(summary, stated)
+    (only,) = summary.decisions
+    said = [*_verdict(only, summary, stated), *_others(only, summary, stated), *_simulated(only, summary)]
+    return " ".join([*said, *_caveats([only], summary, stated), *_risk(summary, stated)])
+
+
+def short_choice(summary: Summary, stated: Stated) -> list[str]:
+    """What follows the effects: a trade, or what is decided. See also :func:`undecided_line`."""
+    trades, contests = summary.trades, [each for each in summary.decisions if len(each.groups) > 1]
+    said = []
+    for first in trades[:1]:
+        start = f"{where_of(first)}, " * bool(first.conditions)
+        said.append(as_sentence(f"{start}the choice is a trade: {trade_text(first, stated)}"))
+    settled = [each for each in contests if each.form != UNDECIDED and each not in trades]
+    for alike in _by_answer(settled, lambda each: f"{each.form} {each.remaining and _names(each.remaining, each)}"):
+        first, where = alike[0], _under(alike, summary)
+        matters = first.form == EQUAL and any(_matters(each, summary) for each in alike)
+        if first.winner is None:
+            said.append(f"Every setting has a bad outcome{where}.")
+        elif first.form == DECIDED and len(alike) == 1:
+            reason = _reason(first, first.winner, summary, stated) + _price(first, first.winner, stated)
+            said.append(wording.decided(setting_of(first.winner, first) + where, reason))
+        elif first.form == DECIDED:
+            said.append(f"Choose {setting_of(first.winner, first)}{where}.")
+        elif first.ruled_out or (not matters and _identical(first)):
+            said.append(_equal(first, where, matters=matters))
+        elif not matters:  # the effects have said how little they differ
+            said.append(f"Equal{where}: the choice between {_names(first.remaining, first)} does not matter.")
+    said += [text for each in contests[:1] if not each.conditions for text in _simulated(each, summary)]
+    return [*said, *_leaders_failures(contests), *_unmeasured(contests), *_risk(summary, stated)]
+
+
+def _price(decision: Decision, winner: Group, stated: Stated) -> str:
+    """A clause on the first metric in which a winner by its metrics is clearly worse than its nearest rival."""
+    losses = [(metric, found) for metric, found in decision.differences.items() if found.higher != metric.maximise]
+    if not losses or (rival := decision.rival) is None or not decision.merits or _outweighs(decision):
+        return ""
+    (metric, found), name = losses[0], wording.quoted(setting_of(rival, decision))
+    return f", but compared with {name} it has {difference_text(found, metric, winner, rival, stated)}"
+
+
+def undecided_line(summary: Summary) -> str:
+    """The line that ends an answer whose contest is open; empty if none is."""
+    contests = [each for each in summary.decisions if len(each.groups) > 1 and each.form == UNDECIDED]
+    if not contests:
+        return ""
+    clear = [each for each in contests if each.stands_out]
+    leads = [_leads(alike[0]) + _under(alike, summary) for alike in _by_answer(clear, _leads)]
+    so_far = f"so far {listed(leads)}" if leads else _no_lead(contests[0])
+    if len(summary.decisions) > 1 or len(contests[0].remaining) < 2:
+        return f"Undecided{_under(contests, summary) * (not leads)}: {so_far}."
+    return wording.undecided(_names(contests[0].remaining, contests[0]), len(contests[0].remaining), so_far)
+
+
+def _leads(decision: Decision) -> str:
+    assert decision.winner is not None
+    name = wording.quoted(setting_of(decision.winner, decision))
+    if avoided := decision.aside.get(decision.tied[0]):
+        return f"{name} leads by avoiding {outcome_noun(avoided[0])}"
+    return f"{name} leads in the {noun_of(decision.ahead[0])}"
+
+
+def _no_lead(decision: Decision) -> str:
+    if decision.winner is None:
+        return "so far every setting has a bad outcome"
+    metrics = [each for each in decision.doubts.values() if isinstance(each, Measure)]
+    return f"none clearly has {best_of(metrics[0])}" if metrics else "none leads clearly"
+
+
+def _by_answer(decisions: Sequence[Decision], answer: Callable[[Decision], str]) -> list[list[Decision]]:
+    """The first few sets of decisions that have the same answer."""
+    alike: dict[str, list[Decision]] = {}
+    for each in decisions:
+        alike.setdefault(answer(each), []).append(each)
+    return list(alike.values())[: NAMED + 1]
+
+
+def _under(decisions: Sequence[Decision], summary: Summary) -> str:
+    """The conditions of some decisions, after a blank; empty if the sweep has none."""
+    first = decisions[0]
+    if len(decisions) == 1:
+        return f" {where_of(first)}" * bool(first.conditions)
+    every = [part[0] for part in split_by(list(first.conditions), summary.groups)]
+    if len(decisions) == len(every):
+        titles = ("the fault" if name in every[0].fault_axes else axis_title(name) for name in first.conditions)
+        return f" for every value of {listed([*dict.fromkeys(titles)])}"
+    points = [replace(group, point={axis: group.point[axis] for axis in first.conditions}) for group in every]
+    own = [group for group in points if any(each.conditions == group.point for each in decisions)]
+    return f" at {cells_text(own, points)}"
+
+
+def _names(groups: Sequence[Group], decision: Decision) -> str:
+    """``nodes 3 and 5``: where only one axis is a setting, it is named once."""
+    if len(groups) == len(decision.groups) > NAMED:
+        return f"all {len(groups)} settings"
+    groups = sorted(groups, key=decision.groups.index)
+    axes = [name for name in groups[0].point if name not in decision.conditions]
+    names = [setting_of(group, decision) for group in groups]
+    if len(axes) == 1 and len(names) <= NAMED:
+        names[1:] = [show(axes[0], group.point[axes[0]]) for group in groups[1:]]
+    return some_of(names)
+
+
+def _verdict(decision: Decision, summary: Summary, stated: Stated, where: str | None = None) -> list[str]:
+    """The form of the answer, with its reason."""
+    where = f" {where_of(decision)}" * bool(decision.conditions) if where is None else where
+    winner = decision.winner
+    if winner is None:
+        return [_no_choice(decision, summary, where)]
+    if decision.form == DECIDED and decision in summary.trades:
+        return [f"Decided{where}, but as a trade: {trade_text(decision, stated)}."]
+    if decision.form == DECIDED:
+        said = [wording.decided(setting_of(winner, decision) + where, _reason(decision, winner, summary, stated))]
+    elif decision.form == EQUAL:
+        said = [_equal(decision, where, matters=_matters(decision, summary))]
+    else:
+        names, doubt = _names(decision.remaining, decision) + where, _doubt(decision, winner, summary, stated)
+        said = [wording.undecided(names, len(decision.remaining), doubt), _lead(decision, winner)]
+    if decision in summary.trades:
+        return [*said, f"The choice is a trade: {trade_text(decision, stated)}."]
+    return [*said, *_compared(decision, stated)]
+
+
+def _differences(decision: Decision, winner: Group, rival: Group, stated: Stated) -> list[str]:
+    return [difference_text(found, metric, winner, rival, stated) for metric, found in decision.differences.items()]
+
+
+def _outweighs(decision: Decision) -> bool:
+    """Whether a later gain outweighed an earlier metric. The differences are then the reason for the choice."""
+    return bool(decision.rival and decision.conceded(decision.rival) and decision.differences)
+
+
+def _compared(decision: Decision, stated: Stated) -> list[str]:
+    """What clearly differs between the leader and its nearest rival, and of equal settings also what may differ."""
+    winner, rival = decision.winner, decision.rival
+    if winner is None or rival is None or _outweighs(decision):
+        return []
+    if decision.form == DECIDED and [(rival, each) for each in decision.differences] == [decision.faster]:
+        return []  # the sentence on the faster setting says that
+    own, theirs = setting_of(winner, decision), setting_of(rival, decision)
+    subject = "it" if decision.form != EQUAL else own
+    said = wording.compared(subject, theirs, _differences(decision, winner, rival, stated))
+    unequal = decision.unequal(rival) if decision.form == EQUAL else []
+    if unclear := [each for each in unequal if each not in decision.differences]:
+        parts = [noun_of(each) + stated.against(each, winner, rival) for each in unclear]
+        said.append(f"The trials leave open whether {some_of([own, theirs])} differ in the {listed(parts)}.")
+    return said
+
+
+# --- decided --------------------------------------------------------------------------------------------------------
+
+
+def _concession(metric: Measure, share: float, winner: Group, rival: Group) -> str:
+    """The trials show only the bound. Alone, it would make a better median read as a worse one."""
+    bound = f"{share:.0%} {_WORSE[better_word(metric)]}"
+    if not sample_of(winner, metric).leads(sample_of(rival, metric)):
+        return f"its {noun_of(metric)} is at most {bound}"
+    values = f"{value_of(winner, metric)} against {value_of(rival, metric)}"
+    return f"its {noun_of(metric)} seems {better_word(metric)} too ({values}), and is at worst {bound}"
+
+
+def _outweighing(decision: Decision, winner: Group, rival: Group, stated: Stated) -> str:
+    losses = [_concession(metric, share, winner, rival) for metric, share in decision.conceded(rival).items()]
+    against = f"compared with {wording.quoted(setting_of(rival, decision))}, " * (len(decision.groups) > 2)
+    return f"{against}it has {listed(_differences(decision, winner, rival, stated))}, and {listed(losses)}"
+
+
+def _reason(decision: Decision, winner: Group, summary: Summary, stated: Stated) -> str:
+    if (rival := decision.rival) is not None and _outweighs(decision):
+        # After the effects, a metric in which the winner is ahead needs no word on how it could be behind.
+        ahead = all(sample_of(winner, each).leads(sample_of(rival, each)) for each in decision.conceded(rival))
+        if summary.choice_first or not ahead:
+            return _outweighing(decision, winner, rival, stated)
+    avoided = [cause for cause in decision.ruled_out.values() if isinstance(cause, str)]
+    not_avoided = {*decision.unmeasured, *(each.text for each in summary.goal.bounds)}
+    nouns = sorted({outcome_noun(name) for name in avoided if name not in not_avoided})
+    meets = "may meet" if decision.outcome == Outcome.OPEN else "meets"
+    limits = [f"that {meets} {listed([each.text for each in summary.goal.bounds])}"] * bool(summary.goal.bounds)
+    limits += [f"without {' or '.join(nouns)}"] * bool(nouns)
+    if not decision.merits:
+        return f"it is the only setting {' '.join(limits) or 'that is not ruled out'}"
+    *earlier, metric = decision.merits
+    merit = best_of(metric) + stated.once(winner, metric)
+    if metric.built_in in (CAPACITY, THROUGHPUT, *LATENCIES) and not _had_faults(summary) and decision.best:
+        reason = f"is the fastest, with {merit}" + "," * bool(earlier or limits)
+    else:
+        reason = f"has {merit}" if decision.best else f"is among those with {merit}"
+    among = [f"of those with {listed([best_of(each) for each in earlier])}"] * bool(earlier)
+    return " ".join(["it", reason, *among, *["of any setting"] * bool(summary.goal.bounds and not among), *limits])
+
+
+def _no_choice(decision: Decision, summary: Summary, where: str) -> str:
+    meets = "is shown to meet" if unresolved.bounds_of(decision) else "meets"
+    first = f"no setting {meets} your goal" if summary.goal.bounds else "every setting has a bad outcome"
+    first = f"Undecided{where}, but so far {first}" if decision.form == UNDECIDED else capitalized(first) + where
+    cells = [(group, decision.aside[group]) for group in decision.groups]
+    parts = [f"{setting_of(group, decision)} {what_it_did(group, did, summary)}" for group, did in cells[: NAMED + 1]]
+    parts += [f"{len(cells) - len(parts)} more are in the table"] * (len(parts) < len(cells))
+    return f"{first}: {'; '.join(parts)}."
+
+
+# --- equal ----------------------------------------------------------------------------------------------------------
+
+
+def _matters(decision: Decision, summary: Summary) -> bool:
+    """Whether equal settings differ in another metric of the table, or in what they promise."""
+    promises = decision.risk or decision.stronger or differing_promises(decision.remaining)
+    return any(map(replace(decision, shown=summary.columns).unequal, decision.tied)) or bool(promises)
+
+
+def _identical(decision: Decision) -> bool:
+    """Whether the remaining settings ran step for step alike with each seed. Such trials say nothing about them."""
+    traces = [{each.seed: each.trace_hash for each in group.trials} for group in decision.remaining]
+    shared = set.intersection(*map(set, traces))
+    return bool(shared) and all(traces[0][seed] and each[seed] == traces[0][seed] for seed in shared for each in traces)
+
+
+def _equal(decision: Decision, where: str, *, matters: bool) -> str:
+    """By how much the remaining settings may differ in the ranked metrics."""
+    if not matters and _identical(decision):
+        names = _names(decision.remaining, decision)
+        return f"Equal{where}: {names} gave identical trials, so their difference never came into play."
+    close, unresolved = [], []
+    for metric in decision.ranking:
+        costs = [sample_of(group, metric).costs for group in decision.remaining]
+        if any(least != most for least, most in costs):
+            unresolved.append(noun_of(metric))
+        elif all(math.isfinite(most) for _, most in costs):
+            close.append(noun_of(metric))
+    return wording.equal(_names(decision.remaining, decision), close, unresolved, matters=matters, where=where)
+
+
+# --- undecided ------------------------------------------------------------------------------------------------------
+
+
+def _in_doubt(decision: Decision) -> Group:
+    """The leader's closest rival of those that leave the answer open."""
+    return next((group for group in decision.tied if group in decision.doubts), decision.tied[0])
+
+
+def _doubt(decision: Decision, winner: Group, summary: Summary, stated: Stated) -> str:
+    """Why the trials leave it open. Of several reasons, that of the leader's closest rival is given."""
+    if bounds := unresolved.bounds_of(decision):
+        return f"it depends on which of them meet {listed(bounds)}"
+    if min(len(cell.trials) for group in decision.remaining for cell in group.parts) < FEWEST:
+        return f"it takes at least {FEWEST} trials per cell to show a difference"
+    rival = _in_doubt(decision)
+    cause = decision.doubts[rival]
+    if isinstance(cause, str):
+        had = max((rival, winner), key=lambda group: cause in decision.aside.get(group, ()))
+        if cause in decision.aside.get(had, ()):
+            return f"{setting_of(had, decision)} {what_it_did(had, [cause], summary)}, but that may be chance"
+        found = (decision.findings[group].get(cause) for group in (winner, rival))
+        if needed := max((each.needed for each in found if each), default=0):
+            return f"it takes at least {needed} trials per cell to show {cause}"
+        bounds = [each.text for each in summary.goal.bounds]
+        return f"only some of their trials {f'missed {cause}' if cause in bounds else f'had {outcome_noun(cause)}'}"
+    samples = [sample_of(group, cause) for group in decision.remaining]
+    if any(each.unbounded for each in samples):
+        return f"the {noun_of(cause)} is only a lower bound, because the system's own limit was not reached"
+    if min(len(each.ranges) for each in samples) < FEWEST:
+        return f"fewer than {FEWEST} trials per cell measured the {noun_of(cause)}"
+    if all(each.costs[0] == 0 or each.costs[0] == math.inf for each in samples):
+        return f"the {noun_of(cause)} differs in only some of the trials"
+    pair = sorted(decision.remaining, key=decision.groups.index)
+    values = f" ({listed([stated.value(group, cause) for group in pair])})" if len(pair) == 2 else ""
+    if not any(one.leads(other) for one in samples for other in samples):
+        return f"the {noun_of(cause)}{values} is about the same, but it takes more trials to show that"
+    spans = sorted((min(each.least), max(each.most)) for each in samples)
+    if all(one[1] < other[0] for one, other in pairwise(spans)):
+        return f"the {noun_of(cause)}{values} differs in every trial, but the trials are too few to rule out chance"
+    return f"the {noun_of(cause)}{values} varies too much for this number of trials"
+
+
+def _lead(decision: Decision, winner: Group) -> str:
+    """Which setting leads, and the first metric in which its median is better than that of its closest rival."""
+    rival, ahead = decision.tied[0], decision.ahead
+    leads = f"So far {wording.quoted(setting_of(winner, decision))} leads"
+    if not ahead or rival in decision.aside:
+        return f"{leads}."
+    metric = ahead[0]
+    if any(sample_of(group, metric).leads(sample_of(winner, metric)) for group in decision.groups):
+        leads += f", and is ahead of {wording.quoted(setting_of(rival, decision))}"
+    return f"{leads} because of its {better_word(metric)} {noun_of(metric)}."
+
+
+def _others(decision: Decision, summary: Summary, stated: Stated) -> list[str]:
+    """What is wrong with the settings that are not chosen."""
+    if decision.winner is None:
+        return []
+    said = [] if decision.form == DECIDED else _ruled_out(decision, summary, stated)
+    if decision.faster is None:
+        return said
+    group, metric = decision.faster
+    if decision.form != DECIDED and (group in decision.ruled_out or group is _in_doubt(decision)):
+        return said  # another sentence says what it did
+    merit = f"the {noun_of(metric)} is {better_word(metric)}{stated.once(group, metric)}"
+    did = what_it_did(group, decision.aside[group], summary)
+    return [f"With {wording.quoted(setting_of(group, decision))} {merit}, but it {did}.", *said]
+
+
+def _ruled_out(decision: Decision, summary: Summary, stated: Stated) -> list[str]:
+    """One sentence for each cause."""
+    by_cause: dict[Cause, list[Group]] = {}
+    for group, cause in decision.ruled_out.items():
+        by_cause.setdefault(cause, []).append(group)
+    said = []
+    for cause, groups in islice(by_cause.items(), NAMED):
+        alone = len(groups) == 1
+        if isinstance(cause, Measure):
+            value = stated.once(groups[0], cause) if alone else ""
+            why = f"{'its' if alone else 'their'} {noun_of(cause)} is {_WORSE[better_word(cause)]}{value}"
+        elif alone:
+            why = f"it {what_it_did(groups[0], [cause], summary)}"
+        elif any(each.text == cause for each in summary.goal.bounds):
+            why = f"they missed {cause}"
+        else:
+            why = f"they had {outcome_noun(cause)}"
+        said.append(f"The trials rule out {_names(groups, decision)}, because {why}.")
+        if isinstance(cause, Measure):
+            said += _worse_but_left(decision, groups, cause)
+    return said
+
+
+def _worse_but_left(decision: Decision, ruled_out: Sequence[Group], metric: Measure) -> list[str]:
+    """Why a setting remains although its median is worse than that of one that is ruled out."""
+    best = min((sample_of(group, metric) for group in ruled_out), key=lambda each: each.costs[1])
+    if not (worse := [group for group in decision.tied if best.leads(sample_of(group, metric))]):
+        return []
+    varies = all(decision.doubts.get(group) == metric for group in worse)
+    why = "it takes more trials to show that" if varies else "something that counts more is still open"
+    return [f"With {_names(worse, decision)} it seems {_WORSE[better_word(metric)]} still, but {why}."]
+
+
+def _simulated(decision: Decision, summary: Summary) -> list[str]:
+    """What the simulated trials settle among the settings that the live ones leave."""
+    other = next((each for each in summary.simulated if each.conditions == decision.conditions), None)
+    if other is None or other.winner is None or decision.winner is None:
+        return []
+    points = [group.point for group in decision.remaining]
+    if not (out := [group for group in other.ruled_out if group.point in points]):
+        return []
+    if other.form == DECIDED:
+        return [f"The simulated trials, taken by themselves, decide for {setting_of(other.winner, other)}."]
+    return [f"The simulated trials, taken by themselves, rule out {_names(out, other)}."]
+
+
+# --- all forms ------------------------------------------------------------------------------------------------------
+
+
+def _had_faults(summary: Summary) -> bool:
+    return any(had_fault(each) or not each.protocol for group in summary.leading for each in group.trials)
+
+
+def untried(summary: Summary) -> list[str]:
+    """A sentence if settings were compared without any fault, or a timeout without any that it should ride out."""
+    specs = [group.trials[0].spec for group in summary.leading]
+    if summary.form is None or any(each.network.loss for each in specs):
+        return []
+    if not _had_faults(summary):
+        return ["No fault was tried."]
+    kinds = {fault.kind for group in summary.leading for trial in group.trials for fault in trial.faults}
+    lowest = in_order(summary.leading)[0]
+    timer = all(any(word in axis for word in PATIENCE) for axis in lowest.point)
+    hasty = timer and summary.form != EQUAL and summary.winner is lowest
+    return ["No pause was tried, which a low value could mistake for a crash."] * (hasty and kinds == {"crash"})
+
+
+def _caveats(decisions: Sequence[Decision], summary: Summary, stated: Stated) -> list[str]:
+    """The leader's own bad outcomes, and what was not measured for it."""
+    who = "The chosen setting" if all(each.form == DECIDED for each in decisions) else "Even the leading setting"
+    said = []
+    for group, names in [(each.winner, each.unavoidable) for each in decisions if each.winner and each.unavoidable][:1]:
+        if unsaid := [name for name in names if not stated.has(group, measure(name))]:
+            said.append(f"{who} {what_it_did(group, unsaid, summary)}.")
+    return [*said, *_leaders_failures(decisions), *_unmeasured(decisions)]
+
+
+def _leaders_failures(decisions: Sequence[Decision]) -> list[str]:
+    failing = [each.winner for each in decisions if each.winner and UNSERVED in each.unavoidable]
+    return why_unserved(failing[0]) if failing else []
+
+
+def _unmeasured(decisions: Sequence[Decision]) -> list[str]:
+    which = "chosen" if all(each.form == DECIDED for each in decisions) else "leading"
+    names = [*dict.fromkeys(axis_title(name) for each in decisions for name in each.unmeasured)]
+    return [f"For the {which} setting, {listed(names)} were not measured."] * bool(names)
+
+
+def why_unserved(group: Group) -> list[str]:
+    """The most common reason for which requests failed, if it was recorded."""
+    reasons: Counter[str] = Counter()
+    for trial in group.counted:
+        reasons.update(trial.failures)
+    most = [reason for reason, _ in reasons.most_common(1) if reason not in (NO_REASON, OTHER_REASONS)]
+    return [f'The most common failure was "{reason}".' for reason in most]
+
+
+def _risk(summary: Summary, stated: Stated) -> list[str]:
+    """What each leader does not promise, once for all conditions, unless it is worded as a trade."""
+    said: dict[str, str] = {}
+    trades = summary.trades
+    for each in (each for each in summary.decisions if each not in trades):
+        if each.risk is not None:
+            weaker = next(group for group in each.groups if group.point == each.risk.setting)
+            rival = next(group for group in each.groups if group.point == each.risk.rival)
+            name = setting_of(weaker, each)
+            said.setdefault(name, wording.risk(each.risk, name, setting_of(rival, each)))
+        elif each.winner and each.stronger:
+            name, loss = setting_of(each.winner, each), loss_text(each.winner, each.stronger, stated)
+            said.setdefault(name, wording.promises_less(name, setting_of(each.stronger, each), loss))
+    return list(said.values())[:NAMED]
+
+
+def _by_condition(summary: Summary, stated: Stated) -> str:
+    """One answer if all conditions agree, and otherwise one per condition."""
+    decisions, first = summary.decisions, summary.decisions[0]
+    everywhere = _under(decisions, summary)
+    answers = {(each.form, frozenset(setting_of(group, each) for group in each.remaining)) for each in decisions}
+    complete = len(decisions) == len(split_by(list(first.conditions), summary.groups))
+    closing = _risk(summary, stated)
+    # Equal settings that differ in something else do so under one condition, so each gets its own line.
+    differing = any(each.form == EQUAL and each.rival and each.unequal(each.rival) for each in decisions)
+    if complete and not differing and len(answers) == 1 and first.winner is not None and first.form != UNDECIDED:
+        if first.form == EQUAL:
+            said = _verdict(first, summary, stated, everywhere)
+        elif first in summary.trades:
+            said = [f"Decided{everywhere}, but as a trade: {where_of(first)}, {trade_text(first, stated)}."]
+        else:
+            reason = f"{capitalized(where_of(first))}, {_reason(first, first.winner, summary, stated)}."
+            said = [f"Choose {setting_of(first.winner, first)}{everywhere}.", reason, *_compared(first, stated)]
+            said += _others(first, summary, stated)
+        return " ".join([*said, *_caveats(decisions, summary, stated), *closing])
+    lines = [
+        " ".join([*_verdict(each, summary, stated), *_simulated(each, summary), *_caveats([each], summary, stated)])
+        if len(each.groups) > 1
+        else f"{capitalized(where_of(each))}, only {setting_of(each.groups[0], each)} ran."
+        for each in decisions[: NAMED + 1]
+    ]
+    if hidden := decisions[len(lines) :]:
+        undecided = sum(each.form == UNDECIDED for each in hidden)
+        of_them = f", of which {undecided} {'is' if undecided == 1 else 'are'} undecided" * bool(undecided)
+        lines.append(f"The table marks the leading setting under {plural(len(hidden), 'more condition')}{of_them}.")
+    return "\n".join([*lines, " ".join(closing)] if closing else lines)

@@ -1,0 +1,78 @@
+"""How the estimates of a summary are written."""
+
+from __future__ import annotations
+
+import math
+
+from ...metrics.catalog import CATCH_UP, METRICS, OVERALL_LATENCIES
+from ...results import fault_phases
+from ...results.answer import shown
+from ...results.figure import LATENCIES
+from ...results.store import CENSORED
+from ...summary import Estimate, Measure
+from ...summary.percentiles import pool_of
+from ...trial import Result
+from ..tables.model import BEYOND, seconds_text
+
+SCALES = {"": 1, "/s": 1, "s": 1, "ms": 1e3, "µs": 1e6, "%": 100}
+UNANSWERED = "unanswered"
+"""In place of a percentile that falls among the requests that were not served."""
+POOLED = "(pooled)"
+"""In place of the interval of a percentile that is taken over the requests of all trials together."""
+
+
+def value_text(measure: Measure, value: float) -> str:
+    """A value with its unit."""
+    if math.isinf(value) and measure.built_in in (*LATENCIES, *fault_phases.LATENCIES):
+        return UNANSWERED
+    if math.isinf(value) and measure.built_in == CATCH_UP:
+        return "not caught up"
+    if math.isinf(value):
+        return "no recovery" if measure.built_in in (*CENSORED, "leaderless_s") else BEYOND
+    if measure.unit == "s":
+        return seconds_text(value)
+    if measure.unit == "share":
+        return f"{_number(100 * value, 100)}%"
+    return _number(value) + "/s" * (measure.unit == "operations/s")
+
+
+def estimate_text(measure: Measure, found: Estimate) -> str:
+    """The value of a cell. An outage that was too short to detect is an upper bound."""
+    return "< " * found.at_most + "at least " * found.at_least + value_text(measure, found.value)
+
+
+def interval_text(measure: Measure, found: Estimate) -> str:
+    """The interval in the unit of the value; empty for one trial, or if both ends read the same."""
+    low, high = value_text(measure, found.low), value_text(measure, found.high)
+    if found.pool and len(found.readings) > 1:
+        return POOLED
+    if found.at_least:
+        return ""
+    if measure.maximise and math.isinf(found.high):
+        return f"({low} or more)"
+    if math.isnan(found.low) or low == high or not any(each.best for each in found.readings):
+        return ""
+    if measure.built_in in CENSORED and not found.low:  # some trials detected no outage
+        return f"(up to {high})"
+    scale = SCALES.get(value_text(measure, found.value).lstrip(" -0123456789.,"))
+    if scale is None or not found.value or math.isinf(found.high) or found.low < 0:
+        return f"({low if found.low else 0} to {high})"
+    whole = 100 if measure.unit == "share" else 1
+    return f"({_number(found.low * scale, whole)}-{_number(found.high * scale, whole)})"
+
+
+def lower_bounds_text(trial: Result) -> str:
+    """From which percentile on one trial has too few requests; empty if it has enough for all that it shows."""
+    for column in OVERALL_LATENCIES:
+        if (pool := pool_of(column, [trial])) and math.isfinite(pool.least):
+            title = METRICS[column].title
+            which = "is only a lower bound" if column == "p999_s" else "and higher percentiles are only lower bounds"
+            return f"{title} {which}: a {title} needs {pool.needed:,} requests, and this trial has {pool.requests:,}"
+    return ""
+
+
+def _number(value: float, whole: float = 1) -> str:
+    """Just below ``whole``, the nines of an availability are kept, with two digits of what is missing."""
+    if 0.99 * whole < value < whole:
+        return f"{round(value, 1 - math.floor(math.log10(whole - value))):.9g}"
+    return f"{value:,.0f}" if abs(value) >= 100 else shown(value)

@@ -1,0 +1,226 @@
+"""The parts of which the sentences of an answer are made: names of cells, metrics and bad outcomes."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, field
+
+import msgspec
+
+from ...checkers import harm as harms
+from ...results.decision import Difference
+from ...results.grid import axis_title, listed
+from ...results.store import CENSORED
+from ...summary import Decision, Group, Measure, Summary, measure
+from ...summary.cells import point_text
+from ...summary.metrics import UNSERVED, overloaded
+from ...summary.outcomes import OVERLOAD, RISKS, UNPROVEN, UNRECOVERED, VIOLATION, VOID
+from . import wording
+from .numbers import estimate_text
+from .setup import faults_text
+
+NAMED = 3
+"""So many cells, conditions or changes are named in a sentence."""
+OUTCOMES = {
+    VIOLATION: ("a violation", "violated a property"),
+    OVERLOAD: ("overload", "was overloaded"),
+    VOID: ("void trials", "had no usable trial"),
+    UNPROVEN: ("unproven safety", "was not shown to be safe"),
+    UNRECOVERED: ("a lasting outage", "had not recovered when the load ended"),
+    UNSERVED: ("unserved requests", "left {} of the requests unserved"),
+    "needless_elections": ("a needless election", "deposed a leader that was still alive"),
+    "falsely_refused": ("a false refusal", "refused requests after a false suspicion"),
+    **{risk: (f"a risk of {axis_title(harm)}", f"allows {axis_title(harm)}") for harm, risk in RISKS.items()},
+}
+"""Each bad outcome as a noun, and as what a cell did. Those of a harm follow from its name."""
+NOUNS = {
+    UNSERVED: "share of unserved requests",
+    "longest_outage_s": "worst-case outage",
+    "served_while_down": "share served while a node was down",
+    "waited_for_dead": "number of waits for a dead replica",
+    "falsely_refused": "number of false refusals",
+    "needless_elections": "number of needless elections",
+    "mistake_rate": "rate of false suspicions",
+    "moved_share": "share of keys that moved",
+    "streamed_bytes": "number of streamed bytes",
+    "stream_sources": "number of stream sources",
+    "false_suspicions": "number of false suspicions",
+    "leader_changes": "number of leader changes",
+    "messages_per_operation": "number of messages per operation",
+    "messages_server": "number of server messages",
+    "ok": "number of served requests",
+    "fail": "number of failed requests",
+    "info": "number of requests with an unknown outcome",
+    "refused_requests": "number of refused requests",
+    "max_s": "highest latency",
+    "mean_s": "mean latency",
+    "detect_s": "time to suspect the leader",
+    "elect_s": "time to elect a leader",
+    "commit_s": "time to the first commit",
+    "detection_first_s": "time to the first suspicion",
+    "detection_max_s": "longest time to detect",
+    "undetected": "number of undetected crashes",
+    "mistakes": "number of mistaken suspicions",
+    "mistake_s": "length of a false suspicion",
+    "fast_path_share": "share of commits on the fast path",
+    "busiest_node_share": "share of the busiest node",
+    "busiest_node_utilization": "utilization of the busiest node",
+}
+"""How a sentence names the metrics whose headings do not fit into one."""
+
+
+def as_sentence(text: str) -> str:
+    """With a capital letter and a full stop."""
+    return f"{capitalized(text)}."
+
+
+def some_of(names: Sequence[str]) -> str:
+    """A few names in full, or the first and the number of the others."""
+    names = [f'"{each}"' if "," in each else each for each in names]
+    return listed(names if len(names) <= NAMED else [names[0], f"{len(names) - 1} others"])
+
+
+def noun_of(metric: Measure) -> str:
+    """A metric as a sentence names it."""
+    return NOUNS.get(metric.built_in, f"share of {metric.title}" if metric.harm or metric.pooled else metric.title)
+
+
+def better_word(metric: Measure) -> str:
+    """``shorter``, ``lower`` or ``higher``."""
+    return "higher" if metric.maximise else "shorter" if metric.built_in in (*CENSORED, "detection_s") else "lower"
+
+
+def best_of(metric: Measure) -> str:
+    """``the shortest outage``."""
+    return f"the {better_word(metric)[:-1]}st {noun_of(metric)}"
+
+
+def value_of(group: Group, metric: Measure) -> str:
+    """A cell's metric as the table shows it."""
+    found = group.estimate(metric)
+    return "not measured" if found is None else estimate_text(metric, found)
+
+
+@dataclass
+class Stated:
+    """The numbers that an answer has given so far, so that none stands twice.
+
+    Attributes:
+        values: cells, each with the name of a metric.
+        sizes: pairs of cells, each with the name of a metric whose change between them was given.
+        failures: the cells whose tolerated failures were given.
+    """
+
+    values: set[tuple[Group, str]] = field(default_factory=set)
+    sizes: set[tuple[frozenset[Group], str]] = field(default_factory=set)
+    failures: set[Group] = field(default_factory=set)
+
+    def has(self, group: Group, metric: Measure) -> bool:
+        """Whether this value was given."""
+        return (group, metric.name) in self.values
+
+    def names(self, column: str) -> bool:
+        """Whether any number of a metric was given."""
+        return any(name == column for _, name in (*self.values, *self.sizes))
+
+    def value(self, group: Group, metric: Measure) -> str:
+        """A value, which then counts as given."""
+        self.values.add((group, metric.name))
+        return value_of(group, metric)
+
+    def once(self, group: Group, metric: Measure) -> str:
+        """A value in brackets after a blank; empty if it was given."""
+        return "" if self.has(group, metric) else f" ({self.value(group, metric)})"
+
+    def against(self, metric: Measure, own: Group, theirs: Group) -> str:
+        """Two values in brackets after a blank; empty if either was given."""
+        if self.has(own, metric) or self.has(theirs, metric):
+            return ""
+        return f" ({self.value(own, metric)} against {self.value(theirs, metric)})"
+
+
+def difference_text(found: Difference, metric: Measure, own: Group, theirs: Group, stated: Stated) -> str:
+    """``a 40% lower p99 (3 ms against 5 ms)``, without the numbers that were given."""
+    known = (frozenset((own, theirs)), metric.name) in stated.sizes
+    found = msgspec.structs.replace(found, ratio=None) if known else found
+    size = wording.size_of(found, noun_of(metric), length=better_word(metric) == "shorter")
+    return size + stated.against(metric, own, theirs)
+
+
+def setting_of(group: Group, decision: Decision) -> str:
+    """The name of a cell without its conditions."""
+    own = {name: value for name, value in group.point.items() if name not in decision.conditions}
+    return point_text(own) or group.protocol
+
+
+def fault_of(group: Group) -> str:
+    """A cell's faults in quotes, as they were typed if they are the value of its axis."""
+    spec, typed = group.trials[0].spec, group.point.get("fault")
+    is_all = isinstance(typed, str) and " at " in typed and len(spec.faults) == 1 and not spec.nemesis
+    text = typed if is_all else faults_text(spec)
+    return "no fault" if text == "none" else f"'{text}'"
+
+
+def at_point(group: Group, axes: Iterable[str]) -> str:
+    """``at rate 100``. The axes that vary the faults mean little by themselves, so the faults are spelt out."""
+    names = list(axes)
+    others = point_text({name: group.point[name] for name in names if name not in group.fault_axes})
+    before_others = "for" if names[:1] == ["protocol"] else "at"
+    parts = [f"{before_others} {others}"] * bool(others)
+    parts += [f"with {fault_of(group)}"] * bool({*names} & {*group.fault_axes})
+    return " ".join(parts)
+
+
+def where_of(decision: Decision) -> str:
+    """The conditions of a decision: ``at rate 100``."""
+    return at_point(decision.groups[0], decision.conditions)
+
+
+def capitalized(text: str) -> str:
+    """Only the first letter changes."""
+    return text[:1].upper() + text[1:]
+
+
+def outcome_noun(name: str) -> str:
+    """A bad outcome as a noun: ``a needless election``."""
+    return OUTCOMES[name][0] if name in OUTCOMES else axis_title(name)
+
+
+def outcome_text(name: str, group: Group) -> str:
+    """What a cell with a bad outcome did: ``left 3% of the requests unserved``."""
+    if name == VIOLATION and (checks := [each.name for trial in group.trials for each in trial.violations]):
+        return f"failed the check {checks[0]!r}"
+    phrase = OUTCOMES[name][1] if name in OUTCOMES else f"had {axis_title(name)} ({{}})"
+    return phrase.format(value_of(group, measure(name))) if "{}" in phrase else phrase
+
+
+def what_it_did(group: Group, names: Sequence[str], summary: Summary) -> str:
+    """What was the matter with a cell: its bad outcomes, or the bounds that it missed."""
+    goal = summary.goal
+    bounds = {each.text: goal.measure(goal.columns[each.key], group.trials) for each in goal.bounds}
+
+    decisions = (*summary.decisions, *summary.simulated)
+    decided = (each.findings[group] for each in decisions if group in each.findings)
+    findings = next(decided, None) or goal.findings(group)
+
+    def told(name: str) -> str:
+        if name in bounds and findings[name].allowed:
+            return listed([outcome_text(RISKS[each], group) for each in findings[name].allowed])
+        if name in bounds and bounds[name].name == "harmful":
+            had = [each for each in harms.WORDS if any(each in harms.done(trial.harm) for trial in group.trials)]
+            shares = [f"{axis_title(each)} ({value_of(group, measure(each))})" for each in had]
+            return f"missed {name}" + f" with {listed(shares)}" * bool(shares)
+        if name in bounds and findings[name].doubt:
+            return f"may miss {name} ({value_of(group, bounds[name])})"
+        if name in bounds:
+            found = group.estimate(bounds[name])
+            unfit = found is not None and math.isinf(found.worst) and math.isfinite(found.value)
+            why = " under overload" if any(map(overloaded, group.counted)) else ", which omits a longer outage"
+            if found is not None and bounds[name].always and not found.value:  # the median does not show rare events
+                hits = sum(bool(each.value) for each in found.readings)
+                return f"missed {name} (in {hits} of {len(found.readings)} trials)"
+            return f"missed {name} ({value_of(group, bounds[name])}{why * unfit})"
+        return outcome_text(name, group)
+
+    return listed([told(name) for name in names[:2]])

@@ -1,0 +1,89 @@
+"""The answer of a summary in words. The effects come first, unless the user asked for a choice."""
+
+from __future__ import annotations
+
+import math
+
+from ...results.grid import listed
+from ...summary import Group, Summary
+from ...summary.cells import point_text
+from ...summary.metrics import LONGEST_OUTAGE, OUTAGE, UNSERVED, measure
+from ...summary.outcomes import outcomes_of
+from . import unresolved, wording
+from .choice import choice_text, short_choice, undecided_line, untried, why_unserved
+from .effects import effects_text, further_effects
+from .phrases import OUTCOMES, Stated, capitalized, noun_of, some_of, value_of, what_it_did, where_of
+from .phrases import outcome_noun as outcome_noun
+from .phrases import outcome_text as outcome_text
+from .reservations import reservations
+
+NO_TREND = "No two cells that can be compared differ in only one axis. See the table."
+
+
+def recommendation(summary: Summary) -> str:
+    """The answer of a sweep, in one line per paragraph."""
+    cells, summary = summary.leading, summary.answering
+    said = [*_answer(summary), *unresolved.sentences(summary), *reservations(cells, summary.command)]
+    last = "" if summary.choice_first else undecided_line(summary)
+    return "\n".join(filter(None, [" ".join(said).replace(" \n", "\n"), last]))
+
+
+def _answer(summary: Summary) -> list[str]:
+    groups, stated = summary.leading, Stated()
+    if not groups:
+        return ["No trial was complete."]
+    if len(groups) == 1 and summary.form is None and len(summary.decisions) < 2:
+        return [_alone(groups[0], summary)]
+    if summary.choice_first:
+        choice = _where_met(summary, stated) if summary.form is None else choice_text(summary, stated)
+        said = [choice, *further_effects(summary, stated)]
+    else:
+        paragraphs = " ".join(effects_text(summary, stated)), " ".join(short_choice(summary, stated))
+        said = ["\n".join(filter(None, paragraphs)) or NO_TREND]
+    said += [*untried(summary), *_which_outage(summary)]
+    if summary.unjudged:
+        names = listed([noun_of(each) for each in summary.unjudged])
+        said.append(f"These trials cannot judge {names}: no cell has a usable value, so other metrics decide.")
+    return said
+
+
+def _which_outage(summary: Summary) -> list[str]:
+    """Which of the table's outages counted, where that is not the one that the reader would expect."""
+    if any(each.cut_off for each in summary.decisions):
+        return [wording.CUT_OFF]
+    of_all, longest = measure(OUTAGE), measure(LONGEST_OUTAGE)
+    wanted = summary.goal.columns.get("outage") == LONGEST_OUTAGE
+    if wanted and any(value_of(group, of_all) != value_of(group, longest) for group in summary.leading):
+        return [f'In your goal, "outage" is the column "{longest.title}".']
+    return []
+
+
+def _where_met(summary: Summary, stated: Stated) -> str:
+    """With only conditions there is nothing to choose, but a bound holds under some of them."""
+    known = [each for each in summary.decisions if not unresolved.bounds_of(each)]
+    met = [point_text(each.conditions) for each in known if each.winner]
+    goal = listed([each.text for each in summary.goal.bounds])
+    nowhere = "met in no cell." if len(known) == len(summary.decisions) else "not shown to be met in any cell."
+    said = [f"Your goal ({goal}) is " + (f"met at {some_of(met)}." if met else nowhere)]
+    for each in [each for each in known if not each.winner][:1]:
+        ((group, names),) = each.aside.items()
+        stated.values |= {(group, summary.goal.columns[one.key]) for one in summary.goal.bounds if one.text in names}
+        said.append(f"{capitalized(where_of(each))}, the system {what_it_did(group, names, summary)}.")
+    return " ".join(said)
+
+
+def _alone(group: Group, summary: Summary) -> str:
+    """The result of the only setting, and whether it meets the user's bounds."""
+    found = [(each, estimate) for each in summary.measures if (estimate := group.estimate(each))]
+    found = [(each, estimate) for each, estimate in found if estimate.value or each.own]
+    parts = [f"{each.title} {value_of(group, each)}" for each, estimate in found if math.isfinite(estimate.value)]
+    did = [outcome_text(name, group) for name, has in outcomes_of(group.trials).items() if has and name in OUTCOMES]
+    did = did or ["had not always recovered when the load ended"] * any(t.unavailable_censored for t in group.counted)
+    said = [f"The result{f' for {group.name}' * bool(group.name)} is: {listed(parts) or 'nothing served'}."]
+    said += [f"It {listed(did)}."] * bool(did)
+    said += why_unserved(group) if outcomes_of(group.trials).get(UNSERVED) else []
+    if missed := summary.goal.broken_by(group):
+        said.append(f"Your goal is not met: it {what_it_did(group, missed, summary)}.")
+    elif summary.goal.bounds and summary.goal_met:
+        said.append(f"Your goal ({listed([each.text for each in summary.goal.bounds])}) is met.")
+    return " ".join(said)

@@ -1,0 +1,220 @@
+"""What could change an answer, and so belongs in the answer itself and not in a note under the table.
+
+Sweeps and studies share these sentences. To add one, write a function of :class:`Compared` and list it in ``RULES``.
+"""
+
+from __future__ import annotations
+
+import math
+from collections import Counter
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+
+from ...errors import UsageError
+from ...faults.spec import LossyLink
+from ...metrics.guarded import RESOURCE_LOST
+from ...network.placement import regions_of
+from ...network.spec import loses_messages
+from ...summary import Group
+from ...trial import Result, Trial
+from ...trial.leader_region import can_place_leader
+from ...trial.programs import server_names
+from ...trial.zones import zones_across_regions
+from ...units import plural
+from .log_coverage import TO_TEST, coverage, worst_command
+from .setup import family_of
+from .sharing import shared_cores
+from .wording import quoted
+
+
+@dataclass(frozen=True)
+class Compared:
+    """What an answer rests on.
+
+    Attributes:
+        groups: the cells of a sweep, or the finalists of a study. Each has a trial that counts.
+        command: the command line that ran them, without ``--out``. It is empty if a script made the trials, to which
+            the options of ``bench run`` do not apply.
+    """
+
+    groups: Sequence[Group]
+    command: str = ""
+
+    @property
+    def specs(self) -> list[Trial]:
+        """One trial of each cell."""
+        return [group.trials[0].spec for group in self.groups]
+
+
+def reservations(groups: Sequence[Group], command: str = "") -> list[str]:
+    """The sentences that qualify an answer about these cells. For the arguments, see :class:`Compared`."""
+    compared = Compared([group for group in groups if any(each.protocol for each in group.counted)], command)
+    said = [sentence for rule in RULES for sentence in rule(compared)] if compared.groups else []
+    return sorted(said, key=lambda each: each.startswith("\n"))  # a command comes last, on a line of its own
+
+
+# --- leaders --------------------------------------------------------------------------------------------------------
+
+
+@dataclass(frozen=True)
+class _Led:
+    """In ``count`` of a cell's ``total`` trials with a leader, that leader was in a certain region."""
+
+    group: Group
+    count: int
+    total: int
+
+    @property
+    def share(self) -> float:
+        return self.count / self.total
+
+    @property
+    def chosen(self) -> bool:
+        return isinstance(self.group.trials[0].spec.leader_region, str)
+
+    def exceeds(self, other: _Led) -> bool:
+        """By half of the trials, which moves a median even if it was chance, or by three standard errors."""
+        pooled = (self.count + other.count) / (self.total + other.total)
+        error = math.sqrt(pooled * (1 - pooled) * (1 / self.total + 1 / other.total))
+        gap = self.share - other.share
+        return gap >= 0.5 or gap > 3 * error
+
+
+def _leader_region(trial: Result) -> str | None:
+    """Where the leader was when the load began, or else the first one after that."""
+    leaders = [each for each in trial.leaders if each.at_s <= 0][-1:] or trial.leaders[:1]
+    where = dict(zip(server_names(trial.spec), regions_of(trial.spec.network, trial.spec.nodes), strict=False))
+    return where.get(leaders[0].node) if leaders else None
+
+
+def _leaders(compared: Compared) -> Iterator[str]:
+    """The region whose share of the leaders differs most between two cells that both have a server there."""
+    if not compared.command:  # a script may place them on purpose
+        return
+    by_region: dict[str, list[_Led]] = {}
+    for group, spec in zip(compared.groups, compared.specs, strict=True):
+        if (family := family_of(spec)) is not None and not family.leader_serves:
+            continue
+        regions = regions_of(spec.network, spec.nodes)
+        if len(set(regions)) > 1 and (counts := Counter(filter(None, map(_leader_region, group.counted)))):
+            for region in dict.fromkeys(regions):
+                by_region.setdefault(region, []).append(_Led(group, counts[region], counts.total()))
+    unlike = []
+    for region, cells in by_region.items():
+        cells.sort(key=lambda each: each.share)
+        if elected := [each for each in cells if not each.chosen]:
+            pairs = (elected[-1], cells[0]), (cells[-1], elected[0])
+            unlike += [(region, most, least) for most, least in pairs if most.exceeds(least)]
+    if not unlike:
+        return
+    region, most, least = max(unlike, key=lambda each: each[1].share - each[2].share)
+    yield (
+        f"This also compares the leaders' regions: the leader began in {region} in {most.count} of "
+        f"{plural(most.total, 'trial')} of {quoted(most.group.name)}, but in {least.count} of {least.total} of "
+        f"{quoted(least.group.name)}."
+    )
+    families = [family_of(each.group.trials[0].spec) for each in (most, least)]
+    if not (most.chosen or least.chosen) and all(each and can_place_leader(each) for each in families):
+        yield "To place them alike, add leader_region=REGION."
+
+
+# --- zones ------------------------------------------------------------------------------------------------------------
+
+
+def misplaced_zones(trial: Trial) -> list[str]:
+    """A sentence if a level counts by zones that span regions."""
+    with suppress(UsageError):  # a stored trial whose parameters this version does not have
+        if (family := family_of(trial)) is not None:
+            return zones_across_regions(trial, family)
+    return []
+
+
+def _zones(compared: Compared) -> list[str]:
+    """Of the first cell concerned."""
+    for group, spec in zip(compared.groups, compared.specs, strict=True):
+        if said := misplaced_zones(spec):
+            return [f"With {quoted(group.name)}, {said[0]}"]
+    return []
+
+
+# --- machines -------------------------------------------------------------------------------------------------------
+
+
+def _shared_cores(compared: Compared) -> Iterator[str]:
+    """More nodes on the same cores are slower whatever the protocol does."""
+    crowded = [each for group in compared.groups for each in group.counted if shared_cores(each)]
+    if crowded and len({spec.nodes for spec in compared.specs}) > 1:
+        yield (
+            "The nodes shared cores, so more of them cost more speed here than on separate machines. "
+            "Use a cluster with a CPU for each, or --runtime sim."
+        )
+
+
+# --- locks ----------------------------------------------------------------------------------------------------------
+
+
+def _guarded_resource(compared: Compared) -> Iterator[str]:
+    """Of the cell that lost the most requests in this way."""
+
+    def lost(group: Group) -> int:
+        return sum(each.failures.get(RESOURCE_LOST, 0) for each in group.counted)
+
+    if lost(worst := max(compared.groups, key=lost)):
+        unserved = sum(sum(each.failures.values()) for each in worst.counted)
+        yield (
+            f"With {quoted(worst.name)}, {lost(worst):,} of {plural(unserved, 'unserved request')} were lost with the "
+            "resource that their lock guards, which these trials keep on one of the lock servers."
+        )
+
+
+# --- links ----------------------------------------------------------------------------------------------------------
+
+
+def _part_of_a_log(compared: Compared) -> Iterator[str]:
+    if found := coverage([[each.spec for each in group.counted] for group in compared.groups]):
+        yield f"This holds only for {found.part}. {found.details}"
+        if found.options and compared.command:
+            yield f"\n{TO_TEST}{worst_command(compared.command, found.options)}"
+
+
+def _bandwidth(compared: Compared) -> Iterator[str]:
+    """More peers, or a protocol that sends to more of them, get more bandwidth in total."""
+    if len({(spec.protocol, spec.nodes) for spec in compared.specs if spec.network.bandwidth}) > 1:
+        yield (
+            "The bandwidth is limited per link, and not per network card, so these trials do not show what it costs "
+            "a server to send to more peers."
+        )
+
+
+def resending(trials: Sequence[Result], option: str = "--reliable") -> Iterator[str]:
+    """A sentence if these compare protocols under loss, and one of them has met it only on plain links."""
+    lossy = [each for each in trials if _loses_messages(each.spec)]
+    protocols = {each.protocol for each in lossy}
+    reliable = {each.protocol for each in lossy if each.spec.network.reliable or each.server_links}
+    if len(protocols) > 1 and protocols - reliable:
+        yield (
+            "Lost messages vanish on these links, so this compares the protocols' own resending. "
+            f"With {option}, the links repair a loss as TCP does."
+        )
+
+
+def _loses_messages(trial: Trial) -> bool:
+    lossy = any(isinstance(fault, LossyLink) and 0 < fault.loss < 1 for fault in trial.faults)
+    return lossy or loses_messages(trial.network)
+
+
+def _resending(compared: Compared) -> Iterator[str]:
+    trials = [group.counted[0] for group in compared.groups]
+    return resending(trials, "--reliable" if compared.command else "Network(reliable=True)")
+
+
+RULES: tuple[Callable[[Compared], Iterable[str]], ...] = (
+    _part_of_a_log,
+    _leaders,
+    _zones,
+    _shared_cores,
+    _guarded_resource,
+    _bandwidth,
+    _resending,
+)
