@@ -82,7 +82,7 @@ def command(
     from ..advisor.questions import asking, catalog, describe
     from ..advisor.review.filling import fill
     from ..literal import print_json
-    from ..sweep.api import process_start
+    from ..sweep.executing import process_start
     from . import Interrupted
 
     words = _as_pairs(words)

@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
+import re
 import shutil
 from collections.abc import Iterable
 
 import click
-
-from .arguments import plain
 
 Row = tuple[str, str]
 
@@ -22,3 +21,12 @@ def table(title: str, rows: Iterable[Row]) -> None:
         else:
             formatter.write_text("none")
     click.echo(formatter.getvalue())
+
+
+def plain(document: str) -> str:
+    """A docstring for the terminal: without its markup.
+
+    >>> plain("``multi``: as :data:`SIGN` says")
+    'multi: as SIGN says'
+    """
+    return re.sub(r"``(.+?)``|:[a-z]+:`(.+?)`", lambda marked: marked[1] or marked[2], document, flags=re.DOTALL)

@@ -9,7 +9,7 @@ from ..history.frame import history_frame
 from .advice import ask, review_files
 from .histories import check_history, load_history
 from .results import explain, load
-from .sweeps import find_knee, run_sweep
+from .sweeps import run_sweep
 from .trials import Run, make_trial, run_trial
 
 __all__ = [
@@ -17,7 +17,6 @@ __all__ = [
     "ask",
     "check_history",
     "explain",
-    "find_knee",
     "history_frame",
     "load",
     "load_history",

@@ -1,4 +1,4 @@
-"""Sweeps from Python: over a grid, or in search of the highest rate."""
+"""Sweeps from Python."""
 
 from __future__ import annotations
 
@@ -6,17 +6,13 @@ from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from .. import limits
 from ..errors import UsageError, unknown_name
-from .trials import make_trial
 from .values import axis_values, param_text, typed_axes, typed_options
 
 if TYPE_CHECKING:
     from protocols.family import Family
 
-    from ..stats.knee import Knee
     from ..sweep import Sweep, SweepResult
-    from ..trial import Trial
 
 
 def run_sweep(
@@ -98,60 +94,3 @@ def run_sweep(
     added = [f"{name}={','.join(map(param_text, values))}" for name, values in axes.items() if name not in sweep.grid]
     how = for_script(sweep, sweep.name, how, added, written)
     return replace(sweep, grid={name: axes.get(name, own) for name, own in sweep.grid.items()}).run(how, script)
-
-
-def find_knee(
-    protocol: str,
-    rates: Iterable[float],
-    *,
-    p99_s: float,
-    seeds: int = 5,
-    resolution: float = 0.05,
-    out: str | Path | None = None,
-    jobs: int | None = None,
-    address: str | None = None,
-    **options: Any,
-) -> tuple[Knee, SweepResult]:
-    """Search for the highest rate at which the p99 stays within a bound and every verdict is valid, by bisection.
-
-    Args:
-        protocol: its name.
-        rates: operations/s to begin with; the search goes on between them, or up to 64 times beyond.
-        p99_s: the bound, in seconds.
-        seeds: trials per rate.
-        resolution: it ends when a rate that fails is above one that passes by no more than this share.
-        out, jobs, address: as in :func:`run_sweep`.
-        options: of each trial, as in :func:`make_trial`, but for the rate. ``runtime="ray"`` searches live.
-
-    Returns:
-        Where it saturates, and all trials: :func:`bench.sweep.curve_panel` draws them.
-
-    Raises:
-        UsageError: the trial or the search is invalid.
-    """
-    from ..results.mirror import folder_for, shown
-    from ..sweep import Options, Saturation, Sweep, knees
-
-    if "rate" in options:
-        raise UsageError("rate is what is searched for: give rates to begin with")
-    live = options.get("runtime") == "ray"
-
-    def trial(rate: float) -> Trial:
-        return make_trial(protocol, rate=rate, **options)
-
-    sweep = Sweep(
-        name=f"knee-{protocol}",
-        question=f"Up to which load does {protocol} keep its p99 within {p99_s:g} s?",
-        grid={"rate": [float(rate) for rate in limits.CELLS.listed(rates, "there are too many rates")]},
-        trial=trial,
-        seeds=0 if live else seeds,
-        live=seeds if live else 0,
-        metric="p99_s",
-        saturation=Saturation(at_most=p99_s, seeds=seeds, resolution=resolution),
-    )
-    folder = None if out is None else folder_for(out)
-    result = sweep.run(Options(jobs=jobs, address=address, out=folder, plain=True))
-    found = knees(result)
-    if not found:
-        raise UsageError(f"no rate has all its trials yet: go on with out={shown(result.folder)!r}")
-    return found[0][1], result

@@ -292,7 +292,6 @@ def _description(results: Sequence[SweepResult], names: Sequence[str], cells: Se
         biases=labelled([one.biases for one in each]),
         read=labelled([one.read for one in each]),
         calibration=common((one.calibration for one in each), None),
-        saturation=common((one.saturation for one in each), None),
         code_version=common((one.code_version for one in each), ""),
         sittings=tuple(sitting for result in results for sitting in _sittings(result)),
         notes=labelled([one.notes for one in each]),

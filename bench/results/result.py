@@ -13,7 +13,6 @@ import msgspec
 from .. import display
 from ..errors import EXIT_HARNESS, EXIT_UNKNOWN, unknown_name, worst_exit
 from ..metrics.catalog import LATENCY_COLUMNS, OPTIONAL, unserved_column
-from ..metrics.sustained import overloaded
 from ..trial import Result
 from ..trial.capacity import CAPACITY, RATE
 from ..units import plural
@@ -279,16 +278,6 @@ def observed_value(result: Result, metric: str) -> float:
     if metric not in (*extra(result), *result.unmeasured) and result.error is None:
         check_metric(metric)
     return figure_of(result, metric, optional=True) if result.trial == "complete" else math.nan
-
-
-def carried_value(result: Result, metric: str) -> float:
-    """As :func:`observed_value`, where a system that did not serve what it was asked for counts as infinitely slow.
-
-    NaN where a trial says nothing of the system, or its verdict is not known.
-    """
-    if overloaded(result):
-        return math.inf
-    return math.nan if result.verdict == "unknown" else observed_value(result, metric)
 
 
 def check_metric(metric: str) -> None:

@@ -22,7 +22,6 @@ from ..files.text import json_text
 from ..history.parquet import read_table
 from ..metrics.catalog import CENSORED as CENSORED
 from ..runtime.calibration import Calibration
-from ..stats.knee import Saturation
 from ..stats.looks import Precision
 from ..trial import Result
 from ..trial.capacity import Capacity
@@ -109,7 +108,6 @@ class Description(msgspec.Struct, frozen=True, kw_only=True):
         read: what was read from the user's files of measurements, one line per file.
         calibration: where its simulations took their service times from, fixed by its first sitting; None: the default.
         precision: how narrow intervals were to become; None for a fixed number of seeds.
-        saturation: the knee that was searched; None for no search.
         code_version: of the latest sitting.
         sittings: provenance of each start.
         notes: what went wrong on the way, for people.
@@ -143,7 +141,6 @@ class Description(msgspec.Struct, frozen=True, kw_only=True):
     read: tuple[str, ...] = ()
     calibration: Calibration | None = None
     precision: Precision | None = None
-    saturation: Saturation | None = None
     code_version: str = ""
     sittings: tuple[dict[str, Any], ...] = ()
     notes: tuple[str, ...] = ()

@@ -12,7 +12,7 @@ if TYPE_CHECKING:
     from .effects import Effect, cliffs_delta, effect, ratio
     from .groups import Ranking, rank
     from .intervals import Interval, difference, interval, share
-    from .knee import Knee, KneeSearch, Load, Saturation, judge
+    from .knee import Knee, KneeSearch
     from .looks import Look, Precision, look
     from .order import Order, order_effect
     from .significance import distinguishable
@@ -22,7 +22,7 @@ _WHERE = {
     "effects": ("Effect", "cliffs_delta", "effect", "ratio"),
     "groups": ("Ranking", "rank"),
     "intervals": ("Interval", "difference", "interval", "share"),
-    "knee": ("Knee", "KneeSearch", "Load", "Saturation", "judge"),
+    "knee": ("Knee", "KneeSearch"),
     "looks": ("Look", "Precision", "look"),
     "order": ("Order", "order_effect"),
     "significance": ("distinguishable",),
@@ -34,19 +34,16 @@ __all__ = [
     "Interval",
     "Knee",
     "KneeSearch",
-    "Load",
     "Look",
     "Order",
     "Precision",
     "Ranking",
-    "Saturation",
     "Steady",
     "cliffs_delta",
     "difference",
     "distinguishable",
     "effect",
     "interval",
-    "judge",
     "look",
     "mser",
     "order_effect",

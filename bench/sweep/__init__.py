@@ -8,17 +8,16 @@ A script declares a :class:`Sweep` and calls its :meth:`Sweep.main`::
         raise SystemExit(sweep.main())
 """
 
-from ..report.plotting.saturation import curve, curve_panel, knees, settings
 from ..report.sentences.conclusions import ranking, remarks
 from ..results.answer import Choice, Comparison, Metric, averaged, counted, number, shown, words
 from ..results.grid import Cell, describe
 from ..results.result import Conclusion, Counts, Options, Panel, SweepResult, observed
 from ..results.store import Description, Row, RunFolder
-from ..stats.knee import Knee, Saturation
 from ..stats.looks import Precision
 from ..summary import Summary, summarize
 from ..summary.thresholds import Threshold
-from .api import Sweep, execute
+from .api import Sweep
+from .executing import execute
 from .overlay import Model, Overlay, overlay
 from .scripts import Script, cli_run, discover, load
 
@@ -29,7 +28,6 @@ __all__ = [
     "Conclusion",
     "Counts",
     "Description",
-    "Knee",
     "Metric",
     "Model",
     "Options",
@@ -38,7 +36,6 @@ __all__ = [
     "Precision",
     "Row",
     "RunFolder",
-    "Saturation",
     "Script",
     "Summary",
     "Sweep",
@@ -47,19 +44,15 @@ __all__ = [
     "averaged",
     "cli_run",
     "counted",
-    "curve",
-    "curve_panel",
     "describe",
     "discover",
     "execute",
-    "knees",
     "load",
     "number",
     "observed",
     "overlay",
     "ranking",
     "remarks",
-    "settings",
     "shown",
     "summarize",
     "words",

@@ -29,7 +29,6 @@ from ..results.grid import Build, Cell, Point, calibrated, changed, check_names,
 from ..results.result import Conclusion, Options, SweepResult, check_metric
 from ..results.store import Description, RunFolder, Skipped
 from ..runtime.calibration import Calibration, Service, check_service, kept
-from ..stats.knee import Saturation
 from ..stats.looks import Precision
 from ..summary.goals import column_in_goal, goal_of
 from ..summary.metrics import column_of
@@ -38,11 +37,7 @@ from ..trial import Result
 from ..units import plural
 from . import race, resuming
 from .computed import trial_of
-from .dryrun import dry_run as dry_run
-from .executing import EXIT_INTERRUPTED as EXIT_INTERRUPTED
-from .executing import REPORT_S as REPORT_S
-from .executing import execute as execute
-from .executing import process_start as process_start
+from .executing import execute, process_start
 from .faults import FaultAxes, of_script
 from .origin import Origin, settled, titled
 from .phases import Phases
@@ -72,8 +67,6 @@ class Sweep:
             seeds run live.
         seeds: the number of simulated trials per cell. With a budget, more seeds run round-robin until it is spent.
         precision: how narrow the confidence interval of each cell must become. It replaces a fixed number of seeds.
-        saturation: after the grid has run, bisect between the values of ``rate`` to find the highest rate that meets a
-            latency bound.
         live: the number of live trials per cell. They never run at the same time as simulated trials.
         budget_s: the limit on the total wall time, in seconds. None means no limit.
         metric: the column by which cells are ranked first, lowest best; ``--want "highest NAME"`` reverses that. It is
@@ -95,7 +88,6 @@ class Sweep:
         live_where: returns whether a cell has live trials, and is called like ``where``. None means all cells.
         enough: returns the maximum number of simulated trials for a cell, and is called like ``where``. None means no
             maximum.
-        renamed: maps each former option of the script's command line to the axis or option that replaces it.
         named: axes that accept only the names listed in the grid. Any other value is refused before a trial runs.
         files: maps each axis that accepts a file of measured pauses, stalls, syncs or job lengths to how the file is
             read.
@@ -136,14 +128,12 @@ class Sweep:
     biases: Sequence[str] = field(default_factory=tuple)
     entry: str = ENTRY
     precision: Precision | None = None
-    saturation: Saturation | None = None
     measure: Callable[[Result, RunRecord], Mapping[str, float | None]] | None = None
     compute: Callable[..., Mapping[str, float | None]] | None = None
     where: Callable[..., bool] | None = None
     parts: Mapping[str, Sequence[str]] = field(default_factory=dict)
     live_where: Callable[..., bool] | None = None
     enough: Callable[..., int | None] | None = None
-    renamed: Mapping[str, str] = field(default_factory=dict)
     named: Sequence[str] = ()
     files: Mapping[str, FromFile] = field(default_factory=dict)
     axes: Mapping[str, str] = field(default_factory=dict)
@@ -250,11 +240,6 @@ class Sweep:
         if self.precision is not None:
             self.precision.validate()
             check_metric(self.precision.metric)
-        if self.saturation is not None:
-            self.saturation.validate()
-            check_metric(self.saturation.metric)
-            if self.saturation.axis not in self.grid:
-                raise unknown_name("axis of a load", self.saturation.axis, self.grid)
 
     def cells(self, overrides: Sequence[str] = ()) -> list[Cell]:
         """Return the cells. Each override, written ``key=v1,v2``, replaces the values of one axis.
@@ -289,11 +274,6 @@ class Sweep:
         grid = override(own, measured.overrides) | measured.files
         check_names(grid, {name: own[name] for name in self.named if name in own})
         cells = expand(grid, self.trial or trial_of, self.where, self.enough, self.parts, own, refused)
-        if self.saturation is not None:
-            for value in {cell.point[self.saturation.axis] for cell in cells}:
-                if not isinstance(value, (int, float)) or value <= 0:
-                    name = self.saturation.axis
-                    raise UsageError(f"the axis {name} holds {value!r}: a load to search over is a rate above 0")
         if self.waits is not None:
             cells = [replace(cell, waits=self.waits(**cell.point)) for cell in cells]
         if self.live_where is None:
@@ -342,8 +322,6 @@ class Sweep:
             asked = {}
         if precision is not None:
             asked["seeds"] = precision.most
-        if self.saturation is not None:
-            asked["seeds of a search"] = self.saturation.seeds
         for what, each in asked.items():
             total = sum(cell.of(each) if what == "seeds" else each for cell in cells)
             limits.TRIALS.check_total(total, f"{plural(len(cells), 'cell')} with {limits.number(each)} {what} each")
@@ -445,7 +423,6 @@ class Sweep:
             read=read_lines(options.overrides, self.files, self.grid),
             calibration=calibration,
             precision=self._precision(options),
-            saturation=self.saturation,
             stated=(*self.stated, *stated_by(cells), *faults.stated(), *options.notes),
             shown=self._shown_columns(options),
             want=options.want or self.want,

@@ -5,7 +5,6 @@ from __future__ import annotations
 import functools
 import time
 from collections.abc import Callable, Sequence
-from dataclasses import replace
 
 import msgspec
 
@@ -14,12 +13,11 @@ from ..errors import UsageError
 from ..execution.executor import Executor
 from ..execution.runner import Runner
 from ..provenance import provenance
-from ..results.grid import Cell, Point, same
+from ..results.grid import Cell, Point
 from ..results.repeats import key_of, superseded
 from ..results.result import Options, SweepResult
 from ..results.searches import asks_capacity, is_search, with_capacities
 from ..results.store import Description, Row, RunFolder, Search
-from ..stats.knee import Saturation
 from ..stats.looks import Precision
 from ..trial.capacity import CAPACITY, MAX, RATE
 from ..trial.remedies import round_trips
@@ -59,7 +57,6 @@ class Bookkeeping:
         self.description = description
         self.seeds, self.live = description.seeds, description.live
         self.precision: Precision | None = description.precision
-        self.saturation: Saturation | None = description.saturation
         self.notes: list[str] = []
         self.ended_early = False
         self.began = time.monotonic() if options.began is None else options.began
@@ -95,19 +92,10 @@ class Bookkeeping:
         self._save_description(finished=False)
 
     def _restore_points(self, before: Description | None) -> tuple[Point, ...]:
-        """Return the grid's points, and those that searches added in earlier invocations.
-
-        The cells that a search for the knee added are created again.
-        """
+        """Return the grid's points, and those that searches added in earlier invocations."""
         if self.searches and before is not None:
             grid = [cell.point for cell in self.cells]
             return *grid, *(each for each in before.points if each not in grid and each | {RATE: MAX} in grid)
-        if self.saturation is not None and before is not None:
-            axis = self.saturation.axis
-            for point in before.points:
-                same_setting = next((c for c in self.cells if same(c.point, point | {axis: c.point[axis]})), None)
-                if same_setting is not None and not any(same(c.point, point) for c in self.cells):
-                    self._add_cell(point)
         return tuple(cell.point for cell in self.cells)
 
     def _reuse_stored_trials(self) -> None:
@@ -183,13 +171,6 @@ class Bookkeeping:
     def _cell_at(self, point: Point) -> Cell:
         assert self._make_cell is not None
         return self._make_cell(point)
-
-    def _add_cell(self, point: Point) -> Cell:
-        """Add a cell that is not in the grid."""
-        cell = replace(self._cell_at(point), index=len(self.cells))
-        self.cells.append(cell)
-        self.board.add()
-        return cell
 
     def _save_description(self, *, finished: bool) -> None:
         self.description = msgspec.structs.replace(

@@ -126,14 +126,14 @@ class _Search:
             start = rounded(max(closed.throughput_ops_s, FEWEST_REQUESTS / max(1.0, closed.duration_s)))
         if not start:
             return self._ending(MAX)
-        bisection = KneeSearch.starting_at(start, step, RESOLUTION)
+        bisection = KneeSearch(start, step, RESOLUTION)
         while True:
             while wanted := bisection.wanted():
-                bisection.held(wanted[0], self.holds(self.probes.get(wanted[0]) or (yield wanted[0])))
+                bisection.held(wanted, self.holds(self.probes.get(wanted) or (yield wanted)))
             knee = bisection.found()
             if knee.rate is None and self._missed != self._goal.broken_by:
                 # Perhaps no probe could tell, as of a short outage. Then only a bound that is broken limits the rate.
-                self._missed, bisection = self._goal.broken_by, KneeSearch.starting_at(start, step, RESOLUTION)
+                self._missed, bisection = self._goal.broken_by, KneeSearch(start, step, RESOLUTION)
                 continue
             if knee.rate is None:
                 # The lowest rates may have had too few requests, which is not why the search found nothing.
@@ -143,7 +143,7 @@ class _Search:
             rate = next((each for each in bisection.loads if abs(each / aim - 1) <= NEAR), aim)
             if rate not in bisection.loads:
                 bisection.held(rate, self.holds(self.probes.get(rate) or (yield rate)))
-            if bisection.loads[rate].passed:  # otherwise the bisection goes on below it
+            if bisection.loads[rate]:  # otherwise the bisection goes on below it
                 for lower in _curve(rate) if self.seed == 1 else ():  # noqa: UP028 - a list cannot be sent the result
                     yield lower
                 self.highest = knee.rate

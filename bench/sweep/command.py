@@ -23,18 +23,18 @@ if TYPE_CHECKING:
 
 
 def as_overrides(sweep: Sweep, argv: Sequence[str]) -> list[str]:
-    """The arguments with ``--nodes 3,5`` as ``nodes=3,5``, where that is an axis or was an option of the script."""
+    """The arguments with ``--nodes 3,5`` as ``nodes=3,5``, where that is an axis."""
     found: list[str] = []
     words = iter(argv)
     for word in words:
         option, equals, value = word.removeprefix("--").partition("=")
-        name = sweep.renamed.get(option, option.replace("-", "_"))
-        if not word.startswith("--") or (name not in sweep.grid and option not in sweep.renamed):
+        name = option.replace("-", "_")
+        if not word.startswith("--") or name not in sweep.grid:
             found.append(word)
             continue
         value = value if equals else next(words, "")
         # Some scripts have an axis called fault. Its values are names, while a scheduled fault has a time.
-        is_axis = name in sweep.grid and not (name == "fault" and " at " in value)
+        is_axis = not (name == "fault" and " at " in value)
         found.append(f"{name}={value}" if is_axis else f"--{name}={value}")
     return found
 

@@ -12,7 +12,7 @@ import xxhash
 
 from ..results.grid import Cell
 
-HELP_ONLY = ("question", "axes", "renamed", "biases", "live_instead")
+HELP_ONLY = ("question", "axes", "biases", "live_instead")
 """Arguments of a sweep that no published file depends on."""
 
 

@@ -59,12 +59,6 @@ def dry_run(sweep: Sweep, options: Options) -> None:
             f"precision: after {precision.first} seeds per cell, {precision.step} more up to {precision.most} where "
             f"the interval of {axis_title(precision.metric)} is wider than +-{precision.width:.1%}"
         )
-    if sweep.saturation is not None:
-        asked = sweep.saturation
-        print(
-            f"then a search for the highest {asked.axis} with {axis_title(asked.metric)} at most "
-            f"{show(asked.metric, asked.at_most)}, {plural(asked.seeds, 'trial')} per step, to {asked.resolution:.0%}"
-        )
     if options.decide:
         print(f"then a race, until the answer is decided or equal, for at most {options.budget_s:g} s in total")
     elif options.budget_s is not None and not (options.exact and not live):

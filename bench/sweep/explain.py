@@ -60,8 +60,6 @@ def _notes(sweep: Sweep, name: str, values: Sequence[Any]) -> list[str]:
         notes.append(f"Used only in the part{'s' * (len(parts) > 1)} {listed(parts)}.")
     if name in sweep.named:
         notes.append("It has no other values.")
-    if sweep.saturation is not None and name == sweep.saturation.axis:
-        notes.append("The search for the highest load starts from these values.")
     if how := sweep.files.get(name):
         used = f"; the {how.take} is used" if how.take else ""
         notes.append(f"Also takes a file of measured {HOLDS[how.kind]}{used}.")

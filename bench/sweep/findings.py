@@ -11,9 +11,8 @@ from msgspec.structs import replace
 from ..results.grid import listed, show
 from ..stats import wording
 from ..stats.contest import best_of
-from ..stats.decision import ANSWER, Standard
+from ..stats.decision import ANSWER
 from ..stats.sample import Sample
-from ..stats.significance import MARGIN
 from .panels import one_world
 
 if TYPE_CHECKING:
@@ -21,9 +20,6 @@ if TYPE_CHECKING:
 
     from ..results.answer import Comparison
     from ..results.result import SweepResult
-
-SINGLE_ANALYSIS = Standard(MARGIN, repeated=False)
-"""The standard with which :func:`leaders` and :func:`best` were released."""
 
 
 def comparable(result: SweepResult, *metrics: str) -> pd.DataFrame:
@@ -66,9 +62,7 @@ class Leaders:
         return wording.tie(merit, self.text(name)) if self.values[1:] else sentence
 
 
-def contenders(
-    rows: pd.DataFrame, by: str, metric: str, *, highest: bool = False, how: str = "median", standard: Standard = ANSWER
-) -> Leaders:
+def contenders(rows: pd.DataFrame, by: str, metric: str, *, highest: bool = False, how: str = "median") -> Leaders:
     """The values of an axis that a sweep's answer would not rule out by a statistic (``how``) of this metric.
 
     Trials of one value with the same seed count as one, so that the cells of other axes do not pass for repetitions.
@@ -81,22 +75,12 @@ def contenders(
         by_seed: dict[Any, float] = (own.groupby(known["seed"]).agg(how) if "seed" in known else own).to_dict()
         ranges = {seed: (sign * each, sign * each) for seed, each in by_seed.items()}
         samples[value] = Sample(ranges, highest, estimate=(sign * cost, sign * cost))
-    return Leaders(tuple(best_of(samples, standard)))
+    return Leaders(tuple(best_of(samples, ANSWER)))
 
 
-def leaders(rows: pd.DataFrame, by: str, metric: str, *, highest: bool = False, how: str = "median") -> Leaders:
-    """The :func:`contenders` in a single analysis with a margin of 2%, so it names a winner sooner than a sweep."""
-    return contenders(rows, by, metric, highest=highest, how=how, standard=SINGLE_ANALYSIS)
-
-
-def best(rows: pd.DataFrame, by: str, metric: str, *, highest: bool = False) -> str:
-    """As :func:`ahead`, of the :func:`leaders`."""
-    return ahead(rows, by, metric, highest=highest, standard=SINGLE_ANALYSIS)
-
-
-def ahead(rows: pd.DataFrame, by: str, metric: str, *, highest: bool = False, standard: Standard = ANSWER) -> str:
+def ahead(rows: pd.DataFrame, by: str, metric: str, *, highest: bool = False) -> str:
     """The :func:`contenders` in words; empty if there is none, or if the trials separate none of several values."""
-    found = contenders(rows, by, metric, highest=highest, standard=standard)
+    found = contenders(rows, by, metric, highest=highest)
     return "" if 1 < len(found.values) == rows.dropna(subset=metric)[by].nunique() else found.text()
 
 

@@ -1,7 +1,7 @@
 """Runs the phases of a sweep in order, by giving the runner one plan after another.
 
-The phases are a preview with one simulated trial per cell, the live trials, the simulated trials, and a search for the
-knee of the latency curve. With ``rate=max``, capacity searches replace them all.
+The phases are a preview with one simulated trial per cell, the live trials, and the simulated trials. With
+``rate=max``, capacity searches replace them all.
 """
 
 from __future__ import annotations
@@ -37,12 +37,11 @@ from ..results.repeats import key_of
 from ..results.result import Options, SweepResult
 from ..results.store import Description
 from ..runtime import gcs
-from ..stats.knee import Saturation
 from ..summary.goals import goal_of
 from ..units import plural
 from .bookkeeping import Bookkeeping
 from .capacity import Probed, Searching
-from .plan import CellJob, Fixed, Saturating, UntilNarrow
+from .plan import CellJob, Fixed, UntilNarrow
 from .progress import Board, Progress, make_progress
 from .race import Judge, Race
 
@@ -160,9 +159,7 @@ class Phases(Bookkeeping):
         self._open_folder()
         self._announce_preload()
         self.progress = self._make_progress(self.board)
-        plans_need_results = (
-            self.precision is not None or self.saturation is not None or self.searches or self.options.decide
-        )
+        plans_need_results = self.precision is not None or self.searches or self.options.decide
         recorder = Recorder(
             self.folder, self.code, self.code, len(self.description.sittings), remembers=plans_need_results
         )
@@ -204,7 +201,7 @@ class Phases(Bookkeeping):
             print(how_to_resume(self.folder.path))
 
     def _run_grid(self) -> None:
-        """Run the preview, the live trials, the simulated trials and the search for the knee, in that order."""
+        """Run the preview, the live trials and the simulated trials, in that order."""
         self._run_preview()
         if self.live:
             # Cell.enough limits only simulated trials.
@@ -217,10 +214,6 @@ class Phases(Bookkeeping):
         not_run = self._simulate(self._with_race(self._simulation_plan(), "sim")) if self.seeds else 0
         if not_run and self.options.seeds_asked is not None:
             self._add_note(f"The budget left no time for {not_run} of the simulated trials that were asked for.")
-        if self.saturation is not None and self.seeds:
-            self._simulate(self._knee_search_plan(self.saturation, "sim"))
-        elif self.saturation is not None:
-            self._run_live(self._knee_search_plan(self.saturation, "ray"))
 
     def _missing_live_trials(self, cells: Sequence[Cell]) -> Plan[CellJob]:
         """Plan the live trials of these cells. A resumed sweep omits the stored ones, so that it counts the others."""
@@ -325,7 +318,7 @@ class Phases(Bookkeeping):
         live_cells = [cell for cell in self.cells if self.live and cell.lives]
         simulated = [cell for cell in self.cells if cell.of(self.seeds)]
         cells, leading = (live_cells, "ray") if len(live_cells) >= len(simulated) else (simulated, "sim")
-        if not self.options.decide or runtime != leading or self.saturation is not None:
+        if not self.options.decide or runtime != leading:
             return first
         judge = Judge(cells, runtime, self._result_so_far, self._show_race_status)
 
@@ -339,22 +332,6 @@ class Phases(Bookkeeping):
             return first
 
         return Race(first, next_turn)
-
-    def _knee_search_plan(self, asked: Saturation, runtime: str) -> Plan[CellJob]:
-        """Plan a search for the knee of each setting. A setting is a group of cells that differ only in the load."""
-        groups: dict[str, list[Cell]] = {}
-        for cell in self.cells:
-            setting = sorted((name, value) for name, value in cell.point.items() if name != asked.axis)
-            groups.setdefault(repr(setting), []).append(cell)
-
-        def at(like: Cell, rate: float) -> Cell:
-            point = like.point | {asked.axis: rate}
-            cell = self._add_cell(point)
-            self.description = msgspec.structs.replace(self.description, points=tuple(c.point for c in self.cells))
-            self._save_description(finished=False)
-            return cell
-
-        return Saturating(list(groups.values()), asked, at, runtime)
 
     def _run_capacity_searches(self) -> None:
         """Search for the capacity of each cell, first with live trials and then with simulated ones."""
@@ -404,10 +381,9 @@ class Phases(Bookkeeping):
         def executor() -> Executor:
             if self._executor is None:
                 self.progress.phase("starting workers for the simulation")
-                left = plan.wanted() if isinstance(plan, Fixed) and self.saturation is None else None
+                left = plan.wanted() if isinstance(plan, Fixed) else None
                 self._executor = self._open_pool(None if left is None else left + 1)
-            verb = "searching for the knee" if isinstance(plan, Saturating) else "simulating"
-            self.progress.phase(f"{verb} in {self._executor.name}")
+            self.progress.phase(f"simulating in {self._executor.name}")
             return self._executor
 
         left = self.runner.run(plan, executor, Budget(self._budget_end("sim"), self._min_trials))

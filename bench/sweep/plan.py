@@ -1,15 +1,14 @@
-"""The plans of a sweep: a fixed number of seeds, as many as an interval needs, or wherever a search leads."""
+"""The plans of a sweep: a fixed number of seeds, or as many as an interval needs."""
 
 from __future__ import annotations
 
 import itertools
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 
 from ..execution.plan import Job
 from ..results.grid import Cell
-from ..results.result import carried_value, observed_value
-from ..stats.knee import KneeSearch, Saturation, judge
+from ..results.result import observed_value
 from ..stats.looks import Precision, look
 from ..trial import Result
 
@@ -112,79 +111,3 @@ class UntilNarrow:
     def wanted(self) -> int | None:
         """See :class:`bench.execution.plan.Plan`: up to the next look of each cell."""
         return sum(max(0, each.due - each.handed) for each in self._cells.values())
-
-
-class Saturating:
-    """For each cell (of all axes but the load), a search for its knee; the cells' searches go on side by side."""
-
-    def __init__(
-        self,
-        groups: Sequence[Sequence[Cell]],
-        asked: Saturation,
-        make: Callable[[Cell, float], Cell],
-        runtime: str,
-    ) -> None:
-        """Args:
-        groups: for each search the cells with its first rates.
-        asked: what is searched.
-        make: a cell like this one, with another rate.
-        runtime: of the trials.
-        """
-        self.asked = asked
-        self._make = make
-        self._runtime = runtime
-        self._searches = [_Search(list(cells), asked) for cells in groups]
-        self._of = {cell.index: search for search in self._searches for cell in search.cells.values()}
-
-    def take(self) -> CellJob | None:
-        """See :class:`bench.execution.plan.Plan`. The searches take turns."""
-        for search in sorted(self._searches, key=lambda each: each.handed):
-            for rate in search.search.wanted():
-                cell = search.cells.get(rate)
-                if cell is None:
-                    cell = search.cells[rate] = self._make(next(iter(search.cells.values())), rate)
-                    self._of[cell.index] = search
-                handed = search.seeds.setdefault(rate, 0)
-                if handed < self.asked.seeds:
-                    search.seeds[rate] = handed + 1
-                    search.handed += 1
-                    return CellJob.of(cell, self._runtime, handed + 1)
-        return None
-
-    def tell(self, job: CellJob, result: Result) -> None:
-        """See :class:`bench.execution.plan.Plan`."""
-        rate = float(job.point[self.asked.axis])
-        search = self._of[job.cell.index]
-        if rate in search.search.loads:
-            return  # it has been judged; its results need not be kept
-        values = search.values.setdefault(rate, {})
-        values[job.trial.seed] = result
-        if len(values) < self.asked.seeds:
-            return
-        results = [values[s] for s in sorted(values)]
-        violated = sum(each.verdict == "invalid" for each in results)
-        figures = [carried_value(each, self.asked.metric) for each in results]
-        search.search.tell(judge(rate, figures, self.asked.at_most, violated))
-        del search.values[rate]
-
-    def wanted(self) -> int | None:
-        """See :class:`bench.execution.plan.Plan`: at the rates that are wanted now."""
-        return sum(
-            self.asked.seeds - search.seeds.get(rate, 0) for search in self._searches for rate in search.search.wanted()
-        )
-
-
-@dataclass
-class _Search:
-    """One search: its cells by rate, how many seeds of each were handed out, and their results."""
-
-    first: list[Cell]
-    asked: Saturation
-    handed: int = 0
-    cells: dict[float, Cell] = field(default_factory=dict)
-    seeds: dict[float, int] = field(default_factory=dict)
-    values: dict[float, dict[int, Result]] = field(default_factory=dict)
-
-    def __post_init__(self) -> None:
-        self.cells = {float(cell.point[self.asked.axis]): cell for cell in self.first}
-        self.search = KneeSearch(self.asked, sorted(self.cells))

@@ -126,10 +126,6 @@ class Board:
         """One tally a cell."""
         self.tallies = [Tally() for _ in self.cells]
 
-    def add(self) -> None:
-        """One more cell."""
-        self.tallies.append(Tally())
-
     def best(self) -> int | None:
         """Index of the cell that is best so far, in simulation where there is any; None without two to compare."""
         worlds = [

@@ -165,7 +165,7 @@ def finished(sweep: Sweep, options: Options) -> SweepResult | None:
 
 
 def cell_at(sweep: Sweep, point: Point, index: int, overrides: Sequence[str] = ()) -> Cell:
-    """The cell at a point outside the grid, where a search for the knee went."""
+    """The cell at a point outside the grid, where a search for capacity went."""
     return replace(sweep.cell_at(point, overrides), index=index)
 
 
@@ -173,8 +173,7 @@ def _cells(sweep: Sweep, options: Options, ran: Description) -> tuple[list[Cell]
     """The cells of the grid, and those of the run: a search adds some, and a live run may leave some out."""
     grid = sweep.cells(options.overrides)[: options.cells]
     cells = [replace(cell, index=at) for at, cell in enumerate(each for each in grid if ran.seeds or each.lives)]
-    searched = sweep.saturation is not None or ran.searches is not None
-    points = ran.points[: len(cells)] if searched else ran.points
+    points = ran.points[: len(cells)] if ran.searches is not None else ran.points
     if msgspec.json.encode([cell.point for cell in cells]) != msgspec.json.encode(points):
         where = options.out and RunFolder(options.out)
         raise UsageError(f"the run in {where} has another grid: give the AXIS=VALUE and --cells that it ran with")
@@ -230,9 +229,6 @@ def _size(ran: Description, cells: Sequence[Cell], trials: dict[tuple[int, str],
             )
     if ran.precision is not None and ran.seeds:
         words = ["--precision", str(ran.precision.width)]
-    elif ran.saturation is not None:
-        # The search tops every load up to its own number of seeds, so a smaller --seeds would understate the trials.
-        words = ["--seeds", str(ran.seeds and max(ran.seeds, ran.saturation.seeds))]
     else:
         counts = [(cell, len(trials[cell.index, "sim"])) for cell in cells if not only_live(cell)]
         most = max((done for _, done in counts), default=0)

@@ -18,13 +18,12 @@ from ..bundle import functions, loading
 from ..errors import UsageError, unknown_name
 from ..provenance import ROOT
 from ..results.result import Options
-from .api import Sweep, execute, process_start
+from .api import Sweep
+from .executing import execute, process_start
 from .origin import titled
 from .preparing import script_name
 
 FOLDER = ROOT / "experiments"
-MOVED = {"consistency-models/lww_clock_skew": "distributed-time/lww_clock_skew"}
-"""Old ``SECTION/SCRIPT`` of a script -> where it lies now. What is left at the old path runs the new one."""
 
 
 @dataclass(frozen=True)
@@ -99,15 +98,12 @@ def find(name: str | Path, what: str = "sweep") -> Path:
         UsageError: there is none; the nearest is named.
     """
     path = Path(name)
-    for old, new in MOVED.items():
-        if path.as_posix().removesuffix(".py") in (old, (FOLDER / old).as_posix(), f"{FOLDER.name}/{old}"):
-            return FOLDER / f"{new}.py"
     if path.is_file():
         return path
     text = path.as_posix().removesuffix(".py")
     for script in named(text.rpartition("/")[2], what):
         if text in (script.name, script.name.partition("/")[2]) or text.endswith("/" + script.name):
-            return FOLDER / f"{MOVED[script.name]}.py" if script.name in MOVED else script.path
+            return script.path
     if path.is_dir():  # only now: a sweep's results are often kept under its own name
         raise UsageError(f"{path} is a folder: give one of its {what} scripts")
     other = next((path for path in sorted(FOLDER.glob("*/*.py")) if text in _names(path)), None)

@@ -129,10 +129,10 @@ class Sustaining:
         points = (rounded(study, point | {name: value}) for value in _steps(study.parameters[name], study.fitted))
         by_rate = {rate: each for each in points if (rate := _rate(study, each)) is not None}
         failed = _rate(study, point) or 0.0
-        search = KneeSearch.starting_at(failed, STEP, STEP - 1, among=list(by_rate))
+        search = KneeSearch(failed, STEP, STEP - 1, among=list(by_rate))
         search.held(failed, passed=False)
         while wanted := search.wanted():
-            search.held(wanted[0], self._holds(by_rate[wanted[0]]))
+            search.held(wanted, self._holds(by_rate[wanted]))
         highest = search.found().rate
         return None if highest is None else by_rate[highest]
 

@@ -189,7 +189,6 @@ sweep = Sweep(
         "setting": "The load: one client (counts delays and messages), 64 clients in one data centre (throughput), "
         "one client in each of five regions (latency), or 400 writes per second while the leader is killed (outage).",
     },
-    renamed={"protocols": "family"},
 )
 
 if __name__ == "__main__":

@@ -213,7 +213,6 @@ sweep = Sweep(
         "wish_s": "How long the adaptive scheduler tries to prevent a leader, by delaying each granted vote until "
         "its election is over.",
     },
-    renamed={"wish": "wish_s"},
 )
 
 if __name__ == "__main__":

@@ -1,48 +1,32 @@
 """How much load does a Raft cluster carry, and does a queue at its leader explain it?
 
-The sweep measures latency under an open load for two cluster sizes, and searches for the highest rate at which the p99
-stays within 5 ms. Two models predict the latency: a leader that handles one operation at a time, and one that batches
-all that are waiting. The simulator's service times are known, so neither model has a free parameter.
+The sweep searches for the highest rate at which the p99 stays within 5 ms, for two cluster sizes, and measures the
+latency on the way. Two models predict it: a leader that handles one operation at a time, and one that batches all that
+are waiting. The simulator's service times are known, so neither model has a free parameter.
 """
 
 from __future__ import annotations
 
+from dataclasses import replace
 from functools import cache
 from typing import Any
 
 import numpy as np
 
 from bench.network.presets import network as named
-from bench.results.answer import Choice, Comparison, Source, number, words
-from bench.sweep import Conclusion, Model, Saturation, Sweep, SweepResult, curve_panel, knees, overlay
+from bench.sweep import Conclusion, Model, Sweep, SweepResult, overlay
 from bench.theory.queueing import batches, waits
 from bench.theory.quorums import quorum_round_trip
 from bench.theory.sampling import draw
-from bench.trial import ServiceTimes, Trial
-from bench.trial.presets import open_loop
+from bench.trial import ServiceTimes
+from bench.trial.capacity import CAPACITY
 from bench.units import plural
 
-BOUND_S = 0.005
 NETWORK = "lan"
-SERVICE = ServiceTimes(byte=0.0)  # values of 16 bytes: beside a message, copying them costs nothing
+SERVICE = ServiceTimes()  # the models leave out the cost of a byte, because values have only 16
 DRAWS = 10_000
 
 Samples = np.ndarray[Any, np.dtype[np.float64]]
-
-
-def trial(nodes: int, rate: float) -> Trial:
-    """Compare-and-sets only: each goes through the log, and both reads and writes, so that it can be judged."""
-    return open_loop(
-        "raft",
-        rate,
-        nodes=nodes,
-        network=NETWORK,
-        load_s=0.3,
-        clients=32,
-        keys=256,
-        mix="cas-only",
-        service=SERVICE,
-    )
 
 
 # --- the models -----------------------------------------------------------------------------------------------------
@@ -63,13 +47,18 @@ def outside(nodes: int) -> Samples:
     return rng.permutation(client) + quorum
 
 
-@cache
-def alone(nodes: int, rate: float) -> Samples | None:
-    """Seconds an operation takes if the leader works on one at a time: M/D/1. None past its saturation.
+def unbatched(nodes: int) -> float:
+    """The highest rate of a leader that works on one operation at a time, in operations per second.
 
     It handles the request and n - 1 answers, and sends n - 1 entries and the result: 2 n messages, in two turns.
     """
-    service = np.full(DRAWS, 2 * nodes * MESSAGE + 2 * WAKEUP)
+    return 1 / (2 * nodes * MESSAGE + 2 * WAKEUP)
+
+
+@cache
+def alone(nodes: int, rate: float) -> Samples | None:
+    """Seconds an operation takes if the leader works on one at a time: M/D/1. None past its saturation."""
+    service = np.full(DRAWS, 1 / unbatched(nodes))
     if rate * service[0] >= 1:
         return None
     return outside(nodes) + waits(rate, service) + service + SYNC
@@ -106,67 +95,40 @@ TOGETHER = Model("Batches at the leader and the disks", "p50_s", lambda nodes, r
 
 
 def conclude(result: SweepResult) -> Conclusion:
-    """The knees in words, how far the models are, and the curves."""
-    found = knees(result)
-    if not found:
-        return Conclusion(answer="No trial finished.")
-    broken = sum(each.violated for _, each in found)
-    lines = [f"{setting['nodes']} servers: {each.sentence('p99')}." for setting, each in found]
-    source: Source = "simulated" if any(row.result.runtime == "sim" for row in result.rows) else "measured"
-    choices, carried = [], []
-    for setting, each in found:
-        limit = 1 / (2 * setting["nodes"] * MESSAGE + 2 * WAKEUP)
-        ends = [words("none tried") if rate is None else number(rate, "", source) for rate in (each.rate, each.above)]
-        choices.append(Choice(str(setting["nodes"]), (*ends, number(limit, "", "computed"))))
-        if each.rate is not None:
-            carried.append((each.rate, setting["nodes"], limit, "at least " * (each.above is None)))
-    bound = f"p99 within {BOUND_S * 1e3:g} ms"
-    columns = (f"operations per second with a {bound}", "lowest rate that missed it", "limit without batching")
-    head = f"No rate tried kept the {bound}."
-    if carried:
-        rate, nodes, limit, least = max(carried)
-        head = (
-            f"Raft carries {least}{rate:,.0f} operations per second on {plural(nodes, 'server')} with a {bound}. That "
-            f"is {rate / limit:.1f} times what a leader could do without batching."
-        )
-    if broken:
-        head = f"{plural(broken, 'trial')} broke a property that must hold, so do not trust these numbers."
-    grouped, single = overlay(result, TOGETHER), overlay(result, ALONE)
+    """What batching gains at the capacity, and how far the models are from the latency of the probes."""
+    capacities = result.judged.complete(CAPACITY).groupby("nodes")[CAPACITY].median().dropna()
+    gains = [
+        f"With {plural(nodes, 'server')}, the capacity is {capacity / unbatched(nodes):.1f} times the "
+        f"{unbatched(nodes):,.0f} operations per second that a leader could serve without batching."
+        for nodes, capacity in zip(capacities.index, capacities, strict=True)
+    ]
+    probes = result.frame().dropna(subset="rate")  # the closed loop that begins a search has no rate
+    probes = probes[probes["rate"] <= probes["nodes"].map(capacities)]
+    grouped, single = (overlay(probes, model, ("nodes", "rate")) for model in (TOGETHER, ALONE))
     return Conclusion(
-        answer=head,
-        table=Comparison(columns, tuple(choices), "servers"),
-        details=[*lines, grouped.sentence(), single.sentence()],
-        panels=[
-            curve_panel(
-                result,
-                title="Latency by throughput, and where it saturates",
-                predict=lambda setting, rate: median(together(setting["nodes"], rate)) or float("inf"),
-                label=lambda setting: f"{setting['nodes']} servers",
-            ),
-            grouped.panel("rate", y_label="median latency [s]", log=True),
-        ],
+        answer=" ".join(gains),
+        details=[grouped.sentence(), single.sentence()],
+        panels=[grouped.panel("rate", y_label="median latency [s]", log=True)] if grouped.cells else [],
     )
 
 
-sweep = Sweep(
-    name="saturation",
-    question="How much load does a Raft cluster carry, and does a queue at its leader explain it?",
-    grid={"nodes": [3, 5], "rate": [1000.0, 4000.0, 8000.0, 16000.0, 24000.0]},
-    trial=trial,
-    seeds=5,
-    metric="p99_s",
-    saturation=Saturation(at_most=BOUND_S, seeds=5),
+sweep = replace(
+    # Compare-and-sets only: each goes through the log, and both reads and writes, so that it can be judged.
+    Sweep.of(
+        "raft",
+        {"nodes": [3, 5], "rate": "max"},
+        want="p99 <= 5ms",
+        runtime="sim",
+        seeds=5,
+        network=NETWORK,
+        clients=32,
+        keys=256,
+        workload="cas-only",
+    ),
     conclude=conclude,
-    axes={
-        "nodes": "Number of servers in the cluster. Each further one costs the leader two more messages per batch.",
-        "rate": "Operations per second, arriving at random. The search for the highest rate with a p99 within 5 ms "
-        "starts from these values.",
-    },
     biases=(
         "A simulated message costs the leader 15 us and a sync 250 us, on any machine. With --service calibrated "
         "they come from this machine's floor, and the models no longer apply.",
-        "The load lasts 0.3 s. A rate just above saturation has little time to build a queue, so the limit found is "
-        "a little high.",
         "The models treat the stages as independent, although at the leader they share one CPU.",
     ),
 )

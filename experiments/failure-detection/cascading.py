@@ -8,15 +8,10 @@ time.
 
 from __future__ import annotations
 
-import sys
-from argparse import ArgumentParser, ArgumentTypeError
-from collections.abc import Sequence
-from dataclasses import dataclass, replace
-from functools import partial
+from dataclasses import dataclass
 from typing import Any
 
-from bench.cli.arguments import real
-from bench.errors import EXIT_USAGE, UsageError
+from bench.errors import UsageError
 from bench.network import Constant, Network
 from bench.runtime.sim.world import World
 from bench.sweep import Conclusion, Sweep, SweepResult
@@ -215,26 +210,7 @@ sweep = Sweep(
         "cannot keep up.",
     },
     biases=("CPU times are assumed: 2 ms per request, 15 us per message and 1 s to rebuild a shard.",),
-    renamed={"loads": "load"},
 )
 
-
-def main(argv: Sequence[str]) -> int:
-    """The command line of a sweep, and two former options: the load that is ``--shown`` over time, and ``--detectors``
-    with semicolons between them and commas in their names, as in "SWIM;SWIM, Lifeguard"."""
-    parser = ArgumentParser(add_help=False, allow_abbrev=False)
-    parser.add_argument("--shown", default=str(SHOWN))
-    parser.add_argument("--detectors")
-    former, rest = parser.parse_known_args(argv)
-    if former.detectors:
-        rest.append(f"detector={former.detectors.replace(', ', ' ').replace(';', ',')}")
-    try:
-        shown = real(0, 5, above=True)(former.shown)
-    except ArgumentTypeError as error:
-        print(f"bench: argument --shown: {error}", file=sys.stderr)
-        return EXIT_USAGE
-    return replace(sweep, conclude=partial(conclude, shown=shown)).main(rest)
-
-
 if __name__ == "__main__":
-    raise SystemExit(main(sys.argv[1:]))
+    raise SystemExit(sweep.main())

@@ -226,7 +226,6 @@ sweep = Sweep(
         "whole states each round and never stops.",
         "members": "Number of replicas. The rounds needed grow with its logarithm.",
     },
-    renamed={"runs": "seeds"},
 )
 
 if __name__ == "__main__":

@@ -106,7 +106,6 @@ sweep = Sweep(
         "bound": "The drift that the lease protocol assumes, as a fraction. A bound below the real drift allows two "
         "holders, and a larger one lengthens the outage after the holder is cut off.",
     },
-    renamed={"drifts": "drift", "bounds": "bound"},
 )
 
 if __name__ == "__main__":

@@ -89,7 +89,6 @@ sweep = Sweep(
         "members": "Number of members, of which one is killed. Above ten, the suspicion timeout grows with its "
         "logarithm.",
     },
-    renamed={"agents": "members", "kills": "live"},  # one kill a trial
     biases=(f"serf is left out: {MISSING}.",) if MISSING else ("All members share one machine and its loopback.",),
 )
 

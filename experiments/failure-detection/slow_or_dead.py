@@ -205,7 +205,6 @@ sweep = Sweep(
         "with phi in its normal, Akka or Cassandra form. With pull/fixed the observer asks for each heartbeat, and "
         "SWIM probes one member at a time.",
     },
-    renamed={"detectors": "detector"},
 )
 
 if __name__ == "__main__":

@@ -139,7 +139,6 @@ sweep = Sweep(
         "a server in brackets reaches both sides. A deaf server receives nothing, a mute one sends nothing, and "
         "server 1 is the active one at first.",
     },
-    renamed={"strategies": "strategy", "shapes": "shape"},
 )
 
 if __name__ == "__main__":

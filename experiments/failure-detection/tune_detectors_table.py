@@ -7,17 +7,13 @@ defaults of Akka and Cassandra are measured for comparison.
 
 from __future__ import annotations
 
-import sys
-from argparse import ArgumentParser
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from functools import cache
-from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from bench.errors import EXIT_USAGE, UsageError
-from bench.literal import to_csv
+from bench.errors import UsageError
 from bench.results.answer import Choice, Comparison, number, rate, shown, words
 from bench.results.grid import listed
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
@@ -40,7 +36,6 @@ if TYPE_CHECKING:
     import pandas as pd
     from matplotlib.figure import Figure
 
-RESULTS = Path("runs")
 PERIOD_S, FLOOR_S, NODES = 1.0, 0.1, 10
 PAIRS = NODES * (NODES - 1)
 STALLS, CALM = Pauses(), Pauses(a_day=0.0)
@@ -220,25 +215,6 @@ def conclude(result: SweepResult) -> Conclusion:
     )
 
 
-def margins() -> list[dict[str, Any]]:
-    """By theory: what other pauses would ask for."""
-    return [
-        {
-            "network": network,
-            "pauses_a_day": pauses.a_day,
-            "median_s": pauses.median_s,
-            "budget": round(budget, 4),
-            "margin_s": round(margin_for(budget, NETWORKS[network], pauses, PERIOD_S), 2),
-        }
-        for network in NETWORKS
-        for pauses in (CALM, *(replace(STALLS, a_day=often, median_s=long) for often, long in OTHERS))
-        for budget in BUDGETS.values()
-    ]
-
-
-OTHERS = ((4.0, 0.05), (4.0, 0.2), (4.0, 1.0), (40.0, 0.2))
-
-
 def draw(found: pd.DataFrame) -> Figure:
     """Detection against mistakes, a panel a network, with the curve that theory draws for Chen's margin."""
     import seaborn as sns
@@ -314,44 +290,5 @@ sweep = Sweep(
     ),
 )
 
-
-def main() -> int:
-    """The command line of a sweep, with former files and options: ``--network`` repeats, ``--draw`` only draws.
-
-    Without ``--out``, ``--draw`` takes the latest run below ``runs/``.
-    """
-    import pandas as pd
-
-    from bench.report import plots
-
-    def picture(folder: Path) -> None:
-        with plots.style():
-            (folder / "networks.png").write_bytes(plots.to_png(draw(pd.read_csv(folder / "networks.csv"))))
-
-    def published(result: SweepResult) -> Conclusion:
-        if len(found := table(result)):
-            (result.folder / "networks.csv").write_text(to_csv(found), encoding="utf-8")
-            (result.folder / "pauses.csv").write_text(to_csv(pd.DataFrame(margins())), encoding="utf-8")
-            picture(result.folder)
-        return conclude(result)
-
-    parser = ArgumentParser(add_help=False, allow_abbrev=False)
-    parser.add_argument("--network", action="append")
-    parser.add_argument("--draw", action="store_true")
-    former, rest = parser.parse_known_args()
-    if not former.draw:
-        networks = [f"network={','.join(former.network)}"] if former.network else []
-        return replace(sweep, conclude=published).main([*rest, *networks])
-    written = RESULTS.glob("*/networks.csv")
-    newest = max(written, key=lambda file: file.stat().st_mtime, default=RESULTS / "networks.csv")
-    parser.add_argument("--out", type=Path, default=newest.parent)
-    folder = parser.parse_known_args()[0].out
-    if not (folder / "networks.csv").is_file():
-        print(f"bench: {folder} has no networks.csv to draw: leave out --draw", file=sys.stderr)
-        return EXIT_USAGE
-    picture(folder)
-    return 0
-
-
 if __name__ == "__main__":
-    raise SystemExit(main())
+    raise SystemExit(sweep.main())

@@ -93,7 +93,6 @@ sweep = Sweep(
         "shape": "The disturbance: none, a follower whose link is 20 ms slower, a follower that is paused or killed "
         "(another), or a leader that is killed or cut off. The pause lasts 0.2 s, the others 2 s.",
     },
-    renamed={"shapes": "shape"},
 )
 
 if __name__ == "__main__":

@@ -368,7 +368,6 @@ sweep = Sweep(
         "duration_s": "Simulated length of a trial's load. Trials with a cache run four times as long.",
         "clients": "Number of clients, each with one operation in flight. Trials with a cache always have 24.",
     },
-    renamed={"duration": "duration_s", "skews": "skew", "ttls": "ttl_s"},
     biases=("A write costs a server as much CPU time as a read. In a real store it usually costs more.",),
 )
 

@@ -398,7 +398,6 @@ sweep = Sweep(
         "width": "Number of consecutive keys that a scan reads, of 1,000.",
         "duration_s": "Simulated length of the load in a trial of scans.",
     },
-    renamed={"ratios": "ratio", "skews": "skew", "widths": "width", "duration": "duration_s"},
 )
 
 if __name__ == "__main__":

@@ -70,7 +70,6 @@ sweep = Sweep(
         "and random ones are drawn.",
         "replaced": "How many times a random node leaves and a new one joins before the ring is measured.",
     },
-    renamed={"rings": "seeds", "after": "replaced"},
 )
 
 if __name__ == "__main__":

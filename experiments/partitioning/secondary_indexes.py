@@ -401,7 +401,6 @@ sweep = Sweep(
         "more look-ups miss a change.",
         "duration_s": "Simulated length of a trial's load, of which the first second is not measured.",
     },
-    renamed={"duration": "duration_s", "flushes": "flush_s"},
 )
 
 if __name__ == "__main__":

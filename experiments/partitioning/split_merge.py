@@ -260,7 +260,6 @@ sweep = Sweep(
         "join": "The partitions when the fifth server joins: 64 fixed ones, partitions that are split above 128 keys, "
         "or 8 or 32 per server, for which the newcomer takes halves of random partitions.",
     },
-    renamed={"skews": "skew", "sizes": "size"},
 )
 
 if __name__ == "__main__":

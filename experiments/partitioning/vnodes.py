@@ -100,7 +100,6 @@ sweep = Sweep(
         "allocation": "How a node gets its tokens: random draws them, and chosen places them one by one to take load "
         "from the fullest nodes. Chosen rings are built only up to 20,000 tokens in all.",
     },
-    renamed={"rings": "seeds"},
     biases=("Times are the CPU time of one batch on this machine, so compare only their orders of magnitude.",),
 )
 

@@ -71,6 +71,5 @@ def test_a_page_keeps_no_diary(page: Path) -> None:
 
 def test_every_sweep_and_study_is_published_and_explained() -> None:
     for script in (*discover(), *discover(what="study")):
-        if script.name != "consistency-models/lww_clock_skew":  # it forwards to the script's present place
-            assert (ROOT / "results" / script.name / "provenance.json").is_file(), script.name
-            assert script.path.stem in anchors(script.path.with_name("README.md")), script.name
+        assert (ROOT / "results" / script.name / "provenance.json").is_file(), script.name
+        assert script.path.stem in anchors(script.path.with_name("README.md")), script.name

@@ -34,17 +34,9 @@ def test_load_makes_busy_workers_suspected_and_priority_prevents_it() -> None:
     assert small.leader(conclusion) == {"detector": "0.3 s priority"} and len(conclusion.panels) == 2
 
 
-def test_former_options_are_understood(capsys: pytest.CaptureFixture[str]) -> None:
-    names = "fixed 0.3 s;SWIM, Lifeguard"
-    options = ["--seeds", "1", "--loads", "0.05", "--detectors", names, "--shown", "0.05", "--dry-run"]
-    assert script("failure-detection/cascading").main(options) == 0
-    told = capsys.readouterr().out
-    assert "SWIM Lifeguard" in told and "2 cells, 2 simulated trials" in told
-
-
 def test_what_is_not_there_is_refused_before_any_work(capsys: pytest.CaptureFixture[str]) -> None:
-    main = script("failure-detection/cascading").main
-    for options in (["--detectors", "SWIN"], ["--loads", "0"], ["--shown", "x"]):
-        assert main([*options, "--dry-run"]) == 2
+    main = script("failure-detection/cascading").sweep.main
+    for axis in ("detector=SWIN", "load=0"):
+        assert main([axis, "--dry-run"]) == 2
     told = capsys.readouterr().err.splitlines()
-    assert len(told) == 3 and "SWIM" in told[0] and "out of range" in told[1] and "--shown" in told[2]
+    assert len(told) == 2 and "SWIM" in told[0] and "out of range" in told[1]

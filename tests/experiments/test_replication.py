@@ -14,7 +14,7 @@ import pytest
 from bench.errors import UsageError
 from bench.provenance import ROOT
 from bench.run import prepare
-from bench.sweep.scripts import discover, find
+from bench.sweep.scripts import discover
 from tests.experiments import small
 
 SCRIPTS = [
@@ -120,12 +120,6 @@ def test_quorums_of_one_kind_are_compared_with_nothing() -> None:
     result = small.run("replication-strategies/quorum_sizes", "quorums=3/1/1")
     answer = small.concluded("replication-strategies/quorum_sizes", result).answer
     assert answer.startswith("With R + W <= N ") and answer.endswith("there is nothing to compare.")
-
-
-@pytest.mark.parametrize("old", ["", "experiments/"])
-def test_a_script_that_moved_is_found_under_its_old_name(old: str) -> None:
-    found = find(f"{old}consistency-models/lww_clock_skew")
-    assert found == find("lww_clock_skew") == ROOT / "experiments" / "distributed-time" / "lww_clock_skew.py"
 
 
 @pytest.mark.long

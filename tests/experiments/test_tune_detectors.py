@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import csv
 import math
-import sys
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -15,13 +13,13 @@ import pytest
 from bench.provenance import ROOT
 from bench.run import run_trial
 from bench.sweep.scripts import declared
-from bench.theory.mistakes import NETWORKS
 from bench.tune import Choice, StudyResult, TuneOptions, tune
 from bench.tune.api import check, resolve
 from bench.tune.scripts import load
 from bench.tune.starts import starts
 from bench.tune.study import figure_of
 from bench.tune.system_limits import to_paste
+from tests.experiments import small
 from tests.experiments.small import script
 
 FOLDER = ROOT / "experiments" / "failure-detection"
@@ -91,36 +89,13 @@ def test_in_small_the_study_finds_a_shorter_margin_than_cassandras(tmp_path: Pat
 
 
 @pytest.mark.long
-def test_the_table_words_one_margin_for_three_detectors(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    table = script("failure-detection/tune_detectors_table")
-    monkeypatch.setattr(sys, "argv", ["table", "--months", "1", "--network", "jittery", "--out", str(tmp_path)])
-    assert table.main() == 0
-    with (tmp_path / "networks.csv").open() as file:
-        found = list(csv.DictReader(file))
-    assert {each["network"] for each in found} == {"jittery"}
-    budget = [float(each["detection_p99_s"]) for each in found if each["purpose"] == "1 a month, a pair"]
-    assert len(budget) == 3 and max(budget) - min(budget) < 0.05
-    assert [each["months"] for each in found if "nodes" in each["purpose"]] == ["3", "3", "3"]
-    assert (tmp_path / "networks.png").stat().st_size > 20_000
-    with (tmp_path / "pauses.csv").open() as file:
-        margins = {
-            (each["network"], each["median_s"], each["budget"]): each["margin_s"] for each in csv.DictReader(file)
-        }
-    assert {network for network, _, _ in margins} == set(NETWORKS)
-    assert float(margins["jittery", "1.0", "1.0"]) > float(margins["jittery", "0.2", "1.0"])
-
-
-def test_the_table_is_drawn_again_below_runs(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    table = script("failure-detection/tune_detectors_table")
-    monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr(sys, "argv", ["table", "--draw"])
-    assert table.main() == 2
-    folder = tmp_path / "runs" / "detector-budgets"
-    folder.mkdir(parents=True)
-    head = "network,purpose,detector,detection_p99_s,mistakes,mistakes_month,at_most_95"
-    (folder / "networks.csv").write_text(f"{head}\njittery,Akka,phi-akka,4.5,17,0.17,0.26\n")
-    assert table.main() == 0
-    assert list(tmp_path.rglob("*.png")) == [folder / "networks.png"]
+def test_the_table_words_one_margin_for_three_detectors() -> None:
+    name = "failure-detection/tune_detectors_table"
+    found = script(name).table(small.run(name, "months=1", "network=jittery", seeds=1))
+    assert set(found["network"]) == {"jittery"}
+    budget = found.loc[found["purpose"] == "1 a month, a pair", "detection_p99_s"]
+    assert len(budget) == 3 and budget.max() - budget.min() < 0.05
+    assert list(found.loc[found["purpose"].str.contains("nodes"), "months"]) == [3, 3, 3]
 
 
 @pytest.mark.long

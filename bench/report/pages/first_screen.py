@@ -27,7 +27,7 @@ from ..benchmark.brief import WIDTH, brief_table
 from ..benchmark.table import scores_of
 from ..sentences import advice, capacity, single_trial
 from ..sentences.basis import basis
-from ..sentences.conclusions import alike_by, knee_lines
+from ..sentences.conclusions import alike_by
 from ..sentences.log_coverage import TO_TEST
 from ..sentences.recommendation import recommendation
 from ..sentences.wording import MARKS, TRADE_MARK
@@ -166,7 +166,7 @@ def _sizes(result: SweepResult) -> list[tuple[str, int]]:
 def _race(result: SweepResult, form: Form | None, *, decidable: bool) -> list[str]:
     """What ``--decide`` could not do."""
     described = result.description
-    if described.decide and (form is None or described.saturation is not None):
+    if described.decide and form is None:
         return ["--decide had no effect, because this sweep does not choose between settings."]
     return ["The race ended before it was decided."] * (described.decide and decidable)
 
@@ -227,10 +227,8 @@ def opening(result: SweepResult, answer: str, table: Comparison | None, ruling: 
         violations, reason, ruling = [], [], None
     elif table is None or not lines or ruling or described.want or described.decide or described.shown:
         summary = summarize(result)
-        groups, searched = list(summary.groups), described.saturation is not None
-        if result.rows and searched:
-            lines = lines or knee_lines(result)
-        elif not lines:
+        groups = list(summary.groups)
+        if not lines:
             lines = recommendation(summary).splitlines() if result.rows else ["No trial has finished."]
             ruling = summary.stored(trials)
         raced = _race(result, ruling.form if ruling else summary.form, decidable=_decidable(ruling))

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import math
-from collections import Counter
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING
@@ -22,7 +21,6 @@ from ...stats.significance import any_differ
 from ...summary import summarize
 from ...summary.metrics import stored_measure
 from ...units import plural
-from ..plotting.saturation import knees, setting_text
 from .phrases import noun_of, what_it_did
 from .recommendation import recommendation
 
@@ -45,8 +43,7 @@ def concluded(
     """
     problem = None
     found: Conclusion | None = None
-    searched = result.description.saturation is not None  # which void trials say something of, too
-    if conclude is not None and not searched and not any(row.result.trial == "complete" for row in result.rows):
+    if conclude is not None and not any(row.result.trial == "complete" for row in result.rows):
         found = Conclusion(answer="No trial was complete." if result.rows else "No trial finished.")
     elif conclude is not None:
         try:
@@ -77,7 +74,7 @@ def _chosen(found: Conclusion, result: SweepResult) -> Conclusion:
 
 def _raced(result: SweepResult) -> bool:
     described = result.description
-    return described.decide and described.saturation is None and summarize(result).form is not None
+    return described.decide and summarize(result).form is not None
 
 
 def recommended(conclusion: Conclusion) -> tuple[str, ...]:
@@ -90,7 +87,7 @@ def recommended(conclusion: Conclusion) -> tuple[str, ...]:
 
 
 def answer(result: SweepResult) -> str:
-    """The knees that were searched, or the setting that one would choose, in words."""
+    """The setting that one would choose, in words."""
     return _answered(Conclusion(answer=""), result).answer
 
 
@@ -98,8 +95,6 @@ def _answered(found: Conclusion, result: SweepResult) -> Conclusion:
     """The conclusion with the :func:`answer` in place of its own, and with the decisions behind that."""
     if not result.rows:
         return replace(found, answer="No trial finished.")
-    if result.description.saturation is not None:
-        return replace(found, answer="\n".join(knee_lines(result)))
     summary = summarize(result)
     return replace(found, answer=recommendation(summary), ruling=summary.stored(len(result.rows)))
 
@@ -165,7 +160,7 @@ def alike_by(result: SweepResult) -> str:
     """The title of the sweep's metric if the trials show no difference in it between any cells; otherwise empty."""
     described = result.description
     # The answers of these sweeps make their own comparisons.
-    if described.command or described.choose or described.saturation is not None:
+    if described.command or described.choose:
         return ""
     known = [values for values in samples(result, described.metric).values() if values.notna().any()]
     return "" if len(known) < 2 or any_differ(known) else axis_title(described.metric)
@@ -252,15 +247,3 @@ def _warm_up(rows: Sequence[Row]) -> list[str]:
         f"In {len(told)} of {plural(len(late), 'cell')} the warm-up was too short for response times to become "
         f"steady (MSER-5): the worst is {worst}, which is steady only after {float(np.median(steady)):.3g} s."
     ]
-
-
-def knee_lines(result: SweepResult) -> list[str]:
-    """Where each setting of a search for saturation saturates, a line each."""
-    asked = result.description.saturation
-    assert asked is not None
-    name = axis_title(asked.metric)
-    found = [(setting_text(setting), each) for setting, each in knees(result)]
-    lines = [f"{label}: {each.sentence(name)}." if label else f"{each.sentence(name)}." for label, each in found]
-    counted = Counter(each.violated > 0 for _, each in found)
-    broken = f"{counted[True]} of {plural(len(found), 'setting')} violated a property: do not rely on these results."
-    return [broken, *lines] if counted[True] else lines

@@ -8,8 +8,7 @@ from bench.durations import FromFile
 from bench.errors import UsageError
 from bench.report.sentences.setup import setup
 from bench.run import run_trial
-from bench.sweep import Options, Sweep, SweepResult
-from bench.sweep import api as sweeps
+from bench.sweep import Options, Sweep, SweepResult, execute
 from bench.tune import Objective, Real, Study, dryrun
 from bench.tune import api as studies
 from bench.tune.scripts import load
@@ -84,7 +83,7 @@ def test_the_report_of_a_study_says_what_was_read_also_after_resuming():
 
 def test_a_dry_run_says_what_was_read(capsys):
     words = ["pauses=own.csv", "ttl_s=1", "holders=1"]
-    assert sweeps.execute(script("distributed-locking/lock_ttl").sweep, Options(overrides=words, dry_run=True)) == 0
+    assert execute(script("distributed-locking/lock_ttl").sweep, Options(overrides=words, dry_run=True)) == 0
     assert f"{READ}; that makes pauses_a_day=72\n" in capsys.readouterr().out
 
 

@@ -8,7 +8,7 @@ import pytest
 from bench.report.sentences.conclusions import ranking
 from bench.results.result import SweepResult
 from bench.summary import summarize
-from bench.sweep.findings import contenders, leaders
+from bench.sweep.findings import contenders
 from bench.trial import Harm
 from bench.tune import Study, Whole, advice, goals, metrics
 from bench.tune.confirming import Again, Contest
@@ -45,12 +45,6 @@ def test_all_name_the_same_winner(seeds: int) -> None:
         assert {at + 1 for at in helper.values} == {point["nodes"] for point in sweep.remaining}, seed
         forms.add(sweep.form)
     assert forms == {"decided", "equal", "undecided"}
-
-
-def test_the_released_helper_keeps_its_margin_of_two_percent() -> None:
-    rows = by_nodes(cell(p99=0.1), cell(p99=0.103)).complete()
-    assert leaders(rows, "cell", "p99_s").winner == 0
-    assert contenders(rows, "cell", "p99_s").winner is None
 
 
 def test_a_ranking_says_that_its_best_cell_is_ruled_out() -> None:

@@ -10,7 +10,7 @@ import pandas as pd
 import pytest
 
 from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import alone, best, comparable, filled, leaders
+from bench.sweep.findings import ahead, alone, comparable, contenders, filled
 from bench.sweep.subsets import only
 
 ROWS = pd.DataFrame(
@@ -32,11 +32,11 @@ def test_a_part_that_was_not_run_has_no_column() -> None:
     assert [table.cells(row) for row in table.rows] == [["1", "9"], ["1.01", "-"], ["2", "-"]]
 
 
-def test_settings_within_two_percent_share_the_first_place() -> None:
-    rows = pd.concat([ROWS[:3].assign(seed=seed) for seed in (1, 2, 3)], ignore_index=True)
-    assert best(rows, "way", "took") == 'a and "b, c"'
-    assert best(rows, "way", "took", highest=True) == "d"
-    assert best(rows[:0], "way", "took") == ""
+def test_settings_within_the_margin_share_the_first_place() -> None:
+    rows = pd.concat([ROWS[:3].assign(seed=seed) for seed in range(8)], ignore_index=True)
+    assert ahead(rows, "way", "took") == 'a and "b, c"'
+    assert ahead(rows, "way", "took", highest=True) == "d"
+    assert ahead(rows[:0], "way", "took") == ""
 
 
 @pytest.mark.parametrize(
@@ -48,20 +48,20 @@ def test_settings_within_two_percent_share_the_first_place() -> None:
         ([1, 1, nan], [9, 9, 9], None),
         ([1, 1, 1], [0, 0, 0], "b"),
         ([0, 0, 0], [0, 0, 0], None),
-        ([1, 2, 3], [9, inf, inf], "a"),
+        ([1, 2, 3] * 3, [9, inf, inf] * 3, "a"),
         ([1, 2, inf], [9, inf, inf], None),
     ],
 )
 def test_a_winner_must_be_separated_from_the_runner_up(a: list[float], b: list[float], winner: str | None) -> None:
     rows = pd.DataFrame({"way": ["a"] * len(a) + ["b"] * len(b), "took": a + b, "seed": [*range(len(a))] * 2})
-    found = leaders(rows, "way", "took")
-    assert (found.winner, best(rows, "way", "took")) == (winner, winner or "")
+    found = contenders(rows, "way", "took")
+    assert (found.winner, ahead(rows, "way", "took")) == (winner, winner or "")
     assert found.claim("Won.", "speed") == ("Won." if winner else "For speed, these trials cannot distinguish a and b.")
 
 
 def test_other_cells_with_the_same_seed_are_no_repetitions() -> None:
     rows = pd.DataFrame({"way": ["a", "b"] * 5, "took": [1, 9] * 5, "seed": 1})
-    assert leaders(rows, "way", "took").winner is None
+    assert contenders(rows, "way", "took").winner is None
 
 
 def test_a_single_setting_is_not_called_the_best() -> None:

@@ -92,9 +92,9 @@ def test_only_the_combinations_that_the_script_wants_are_cells() -> None:
         expand({**GRID, "nodes": [3]}, build, wanted)
 
 
-def test_an_axis_may_be_written_as_an_option_and_by_its_former_name() -> None:
-    sweep = Sweep(name="x", question="?", grid=GRID, trial=build, renamed={"servers": "nodes", "runs": "seeds"})
-    options = parse(sweep, ["--servers", "3,5", "--rtt-s=0.02", "--runs", "4", "--plain", "pre_vote=true"])
+def test_an_axis_may_be_written_as_an_option() -> None:
+    sweep = Sweep(name="x", question="?", grid=GRID, trial=build)
+    options = parse(sweep, ["--nodes", "3,5", "--rtt-s=0.02", "--seeds", "4", "--plain", "pre_vote=true"])
     assert options.overrides == ("nodes=3,5", "rtt_s=0.02", "pre_vote=true")
     assert options.seeds == 4 and options.plain
     with pytest.raises(SystemExit):

@@ -15,13 +15,12 @@ from bench.errors import UsageError
 from bench.execution.pools import Here
 from bench.report.sentences.conclusions import answer, looks, remarks
 from bench.results.grid import describe, expand
-from bench.stats.knee import KneeSearch, Saturation, judge, knee
+from bench.stats.knee import Knee, KneeSearch
 from bench.stats.looks import Precision
-from bench.sweep import Options, Sweep, SweepResult, curve, curve_panel, knees, settings
-from bench.sweep.api import execute
+from bench.sweep import Options, Sweep, SweepResult
+from bench.sweep.executing import execute
 from bench.sweep.plan import CellJob, Fixed, UntilNarrow
-from bench.trial import Latency, Result, Trial
-from bench.workload.spec import Workload
+from bench.trial import Result, Trial
 
 from . import fake
 
@@ -140,148 +139,25 @@ def test_a_command_with_a_precision_finds_its_number_of_seeds(tmp_path: Path) ->
     assert Counter(row.result.nodes for row in SweepResult.load(tmp_path / "run").rows) == {1: 20, 9: 20}
 
 
-# --- knees ---------------------------------------------------------------------------------------------------------
+def test_a_bisection_brackets_the_knee_and_knows_its_limits() -> None:
+    def searched(highest: float) -> KneeSearch:
+        search = KneeSearch(100.0, step=2.0, resolution=0.05)
+        while rate := search.wanted():
+            search.held(rate, rate <= highest)
+        return search
 
-
-def loaded(nodes: int, rate: float) -> Trial:
-    return Trial(protocol="raft", nodes=nodes, workload=Workload(rate=rate))
-
-
-def queueing(trial: Trial, **_: Any) -> tuple[Result, None]:
-    """M/M/1 with a capacity of 10,000 / nodes: the 99th percentile is ln(100) / (capacity - rate)."""
-    rate = trial.workload.rate or 0.0
-    left = 10_000 / trial.nodes - rate
-    if left <= 0:
-        reason = "the load fell short: while no fault was active, 10 operations were answered where 99 were asked for"
-        return fake.result(trial, trial="void", verdict="unknown", void_reason=reason), None
-    noise = 1 + trial.seed / 1000
-    p99 = math.log(100) / left * noise
-    found = Latency(p50=p99 * math.log(2) / math.log(100), p99=p99)
-    return fake.result(trial, latency_s=found, throughput_ops_s=rate), None
-
-
-def knee_of(nodes: int, bound: float) -> float:
-    return 10_000 / nodes - math.log(100) / bound
-
-
-SEARCH: dict[str, Any] = {
-    "grid": {"nodes": [1, 4], "rate": [500.0, 1000.0, 2000.0]},
-    "trial": loaded,
-    "seeds": 3,
-    "metric": "p99_s",
-    "saturation": Saturation(at_most=0.01, seeds=3, resolution=0.03),
-}
-
-
-def test_the_knee_is_found_beyond_the_grid_and_inside_it(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(fake, "run_trial", queueing)
-    result = sweep(**SEARCH).run(options(tmp_path / "run"))
-    found = {setting["nodes"]: each for setting, each in knees(result)}
-    for nodes in (1, 4):
-        assert found[nodes].rate is not None and found[nodes].above is not None
-        assert found[nodes].rate <= knee_of(nodes, 0.01) <= found[nodes].above <= found[nodes].rate * 1.031
-    assert len(result.rows) == 3 * len(result.description.points), "each rate has its seeds"
-    assert "nodes 1: p99 within 10 ms holds up to 9,5" in answer(result)
-    assert result.frame()["cell"].min() >= 0, "rates that the search went to are cells like others"
-    tighter = {setting["nodes"]: each for setting, each in knees(result, at_most=0.005)}
-    assert (tighter[1].rate or 0) < (found[1].rate or 0)
-
-
-@pytest.mark.long
-@pytest.mark.parametrize("stopped_after", [10, 40])
-def test_a_search_that_is_stopped_goes_on(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, stopped_after: int) -> None:
-    monkeypatch.setattr(fake, "run_trial", queueing)
-    whole = sweep(**SEARCH).run(options(tmp_path / "whole"))
-    calls = iter(range(1000))
-
-    def stopping(trial: Trial, **_: Any) -> tuple[Result, None]:
-        if next(calls) >= stopped_after:
-            raise KeyboardInterrupt
-        return queueing(trial)
-
-    monkeypatch.setattr(fake, "run_trial", stopping)
-    assert sweep(**SEARCH).run(options(tmp_path / "parts")).interrupted
-    monkeypatch.setattr(fake, "run_trial", queueing)
-    parts = sweep(**SEARCH).run(options(tmp_path / "parts"))
-    assert {row.key for row in parts.rows} == {row.key for row in whole.rows}
-    assert len(parts.rows) == len(whole.rows)
-    assert knees(parts)[0][1].rate == knees(whole)[0][1].rate
-
-
-def test_a_violation_ends_what_a_system_carries() -> None:
-    assert judge(100, [0.001] * 5, 0.01).passed
-    broken = judge(100, [0.001] * 5, 0.01, violated=1)
-    assert not broken.passed and broken.sure
-    found = knee([judge(50, [0.001] * 5, 0.01), broken], 0.01)
-    assert (found.rate, found.above, found.violated) == (50, 100, 1)
-    assert "(a property was violated there)" in found.sentence()
-
-
-def test_what_says_nothing_of_the_system_passes_nothing() -> None:
-    unfit = judge(100, [math.nan] * 5, 0.01)
-    assert not unfit.passed and not unfit.sure and unfit.unfit == 5
-    assert knee([unfit], 0.01).sentence() == "no trial gave a usable result"
-    assert not judge(100, [math.inf] * 3 + [0.001] * 2, 0.01).passed, "most trials did not keep up"
-
-
-def test_a_search_knows_its_limits() -> None:
-    asked = Saturation(at_most=0.01)
-    never, always = KneeSearch(asked, [100.0]), KneeSearch(asked, [100.0])
-    for _ in range(20):
-        for rate in never.wanted():
-            never.tell(judge(rate, [1.0] * 5, 0.01))
-        for rate in always.wanted():
-            always.tell(judge(rate, [0.001] * 5, 0.01))
+    never, always = searched(0), searched(math.inf)
     assert (min(never.loads), never.found().rate) == (pytest.approx(100 / 64, rel=0.02), None)
-    assert (max(always.loads), always.found().above) == (6400, None)
-    assert "it is not saturated there" in always.found().sentence()
-    assert "holds at no rate tried" in never.found().sentence()
+    assert always.found() == Knee(6400, None)
+    for highest in (37, 950):
+        found = searched(highest).found()
+        assert found.rate is not None and found.above is not None
+        assert found.rate <= highest < found.above <= 1.05 * found.rate
 
 
-def test_a_curve_shows_throughput_and_what_did_not_keep_up(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(fake, "run_trial", queueing)
-    result = sweep(**SEARCH).run(options(tmp_path / "run"))
-    by_nodes = {setting["nodes"]: curve(loads) for setting, loads in settings(result, "rate")}
-    points = by_nodes[4]
-    assert [p.load for p in points] == sorted(p.load for p in points)
-    kept = [p for p in points if p.trials]
-    assert all(p.latency["p99_s"].estimate > p.latency["p50_s"].estimate for p in kept)
-    panel = curve_panel(result, predict=lambda setting, rate: 0.001)
-    drawn = panel.draw()
-    assert drawn.axes[0].get_xlabel() == "throughput [operations/s]"
-    assert len(drawn.axes[0].lines) >= 6
-    assert {"bound on p99", "highest load within it"} <= {text.get_text() for text in drawn.legends[0].get_texts()}
-    with pytest.raises(UsageError, match="unknown axis 'rates': did you mean 'rate'"):
-        settings(result, "rates")
-
-
-def test_open_and_closed_loops_are_not_mixed(tmp_path: Path) -> None:
-    def either(rate: float) -> Trial:
-        return Trial(protocol="raft", workload=Workload(rate=rate if rate > 1 else None))
-
-    result = sweep(grid={"rate": [1.0, 2.0]}, trial=either, seeds=1).run(options(tmp_path / "run"))
-    with pytest.raises(UsageError, match="open and closed loops"):
-        curve(settings(result, "rate")[0][1])
-
-
-@pytest.mark.parametrize(
-    ("changes", "reason"),
-    [
-        ({"saturation": Saturation(at_most=0.01, axis="rates")}, "unknown axis of a load 'rates': did you mean 'rate'"),
-        ({"saturation": Saturation(at_most=-1)}, "at_most -1 is out of range"),
-        ({"saturation": Saturation(at_most=0.01, metric="p9_s")}, "did you mean 'p9"),
-        ({"grid": {"nodes": [1], "rate": [0.0]}}, "rate 0 is out of range"),
-        (
-            {"grid": {"nodes": [1], "size": ["big"]}, "trial": lambda nodes, size: build(nodes)}
-            | {"saturation": Saturation(at_most=0.01, axis="size")},
-            "the axis size holds 'big': a load to search over is a rate above 0",
-        ),
-        ({"metric": "unavailable"}, "did you mean 'unavailable_s'"),
-    ],
-)
-def test_a_search_that_cannot_be_is_refused(changes: dict[str, Any], reason: str, tmp_path: Path) -> None:
-    with pytest.raises(UsageError, match=reason):
-        sweep(**(SEARCH | changes)).run(options(tmp_path / "run"))
+def test_a_sweep_of_an_unknown_metric_is_refused(tmp_path: Path) -> None:
+    with pytest.raises(UsageError, match="did you mean 'unavailable_s'"):
+        sweep(metric="unavailable").run(options(tmp_path / "run"))
     assert not (tmp_path / "run").exists()
 
 

@@ -163,7 +163,6 @@ def test_the_document_s_script_is_one(tmp_path: Path, monkeypatch: pytest.Monkey
 
 
 def test_a_dry_run_says_what_follows_the_grid(capsys: pytest.CaptureFixture[str]) -> None:
-    from bench.stats.knee import Saturation
     from bench.stats.looks import Precision
 
     sweep = Sweep(
@@ -173,10 +172,8 @@ def test_a_dry_run_says_what_follows_the_grid(capsys: pytest.CaptureFixture[str]
         trial=lambda rate: Trial(protocol="raft", workload=Workload(rate=rate)),
         entry="tests.bench.sweep.fake:run_trial",
         precision=Precision(metric="p99_s", width=0.05),
-        saturation=Saturation(at_most=0.01),
     )
     assert sweep.main(["--dry-run"]) == 0
     printed = capsys.readouterr().out
     assert "2 cells, 40 simulated trials" in printed
     assert "20 more up to 200 where the interval of p99 is wider than +-5.0%" in printed
-    assert "then a search for the highest rate with p99 at most 10 ms, 5 trials per step, to 5%" in printed
