@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import codecs
-import re
 from collections.abc import Iterator
 from functools import cached_property
 from pathlib import Path
@@ -14,10 +13,6 @@ from ..limits import check_nesting
 from ..literal import one_line
 from .unpacking import PIECE, content
 
-_MARKS: Final = (  # longest first: the mark of UTF-32 begins with that of UTF-16
-    (codecs.BOM_UTF32_LE, "utf-32"), (codecs.BOM_UTF32_BE, "utf-32"), (codecs.BOM_UTF8, "utf-8-sig"),
-    (codecs.BOM_UTF16_LE, "utf-16"), (codecs.BOM_UTF16_BE, "utf-16"),
-)  # fmt: skip
 COMMENTS: Final = ("#", "//", ";", "```")
 
 
@@ -35,8 +30,7 @@ class TextFile:
 
     Attributes:
         path: of the file.
-        encoding: of its text; None if nobody said.
-        advice: what to do about a text in an unknown encoding.
+        encoding: of its text; None if it is detected.
     """
 
     def __init__(self, path: Path, encoding: str | None = None) -> None:
@@ -53,7 +47,6 @@ class TextFile:
                 raise UsageError(words) from None
         self.path = path
         self.encoding = encoding
-        self.advice = "save it as UTF-8"
 
     @cached_property
     def data(self) -> bytes:
@@ -71,18 +64,15 @@ class TextFile:
         Raises:
             UsageError: it is in another encoding than it says, or than the user says.
         """
-        found = self._decoded("strict")
-        assert found is not None
-        return found
+        return self._decoded("strict")
 
     def head(self, length: int) -> str:
         """The first characters of the text, whatever bytes there may be."""
-        data = self.data[: 4 * length]
-        return _lines_ended(data.decode(self.encoding or _encoding(data), "replace"))[:length]
+        return _lines_ended(self.data[: 4 * length].decode(self._codec, "replace"))[:length]
 
     def is_utf8(self) -> bool:
         """Whether it is to be read as UTF-8, with no mark in front."""
-        return self.encoding is None and _encoding(self.data) == "utf-8"
+        return self._codec == "utf-8"
 
     def pieces(self, size: int) -> Iterator[bytes]:
         """The bytes of a file in UTF-8, whole lines at a time, with ``\\n`` between them and not at the end."""
@@ -98,20 +88,15 @@ class TextFile:
         """Free the memory of the bytes. They are read again if they are asked for."""
         vars(self).pop("data", None)
 
+    @cached_property
+    def _codec(self) -> str:
+        return self.encoding or _encoding(self.data)
+
     def _decoded(self, errors: str) -> str:
-        data = self.data
-        encoding = self.encoding or _encoding(data)
         try:
-            text = data.decode(encoding, errors)
+            return _lines_ended(self.data.decode(self._codec, errors))
         except UnicodeDecodeError as error:
-            line = data.count(b"\n", 0, error.start) + 1
-            if self.encoding is not None or encoding != "utf-8":
-                refuse(self.path, line, f"this is not text in {encoding.upper()}")
-            word = re.split(rb"[\s\"',:{}\[\]]", data[max(0, error.start - 20) : error.start])[-1]
-            word += re.split(rb"[\s\"',:{}\[\]]", data[error.start : error.start + 20])[0]
-            words = f"this is not text in UTF-8: {word.decode('latin-1')!r} may be in an older code page"
-            refuse(self.path, line, f"{words}; {self.advice}")
-        return _lines_ended(text)
+            self.refuse(self.data.count(b"\n", 0, error.start) + 1, f"this is not text in {self._codec.upper()}")
 
     def lines(self, comments: tuple[str, ...] = COMMENTS, *, damaged: bool = False) -> Iterator[tuple[int, str]]:
         """(number from 1, line without white space around it) of those that are neither blank nor a comment.
@@ -166,9 +151,9 @@ def decoded(data: bytes) -> str:
 
 
 def _encoding(data: bytes) -> str:
-    """By the mark in front, or by the zeros that UTF-16 puts between the letters of ASCII."""
-    for mark, name in _MARKS:
-        if data.startswith(mark):
-            return name
-    zeros = "".join("0" if each == 0 else "x" for each in data[:4])
-    return {"x0x0": "utf-16-le", "0x0x": "utf-16-be"}.get(zeros, "utf-8")
+    """The name of the codec. Bytes that are no text count as UTF-8, whose errors then name their line."""
+    import chardet
+
+    # UTF-7 and HZ consist of ASCII, so base64 or a tilde in a plain file could pass for them.
+    found = chardet.detect(data, max_bytes=max(len(data), 1), exclude_encodings=("utf-7", "hz"), compat_names=False)
+    return "utf-8" if found["encoding"] in (None, "ascii") else str(found["encoding"])

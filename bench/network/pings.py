@@ -12,7 +12,8 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import pairwise
 from typing import NamedTuple
 
-from .quantities import Numbers, seconds_of
+from .quantities import Numbers
+from .stamps import Stamp, seconds_from_first, split
 from .tables import uncoloured
 
 _MS = "ms|мс|毫秒|ミリ秒|მწმ|mts"
@@ -37,9 +38,6 @@ _JOINED_TOTALS = re.compile(r" ---(?= \d)|:(?= +[^\W\d]+: )")
 _FPING = re.compile(r"(?<!\S)(\S++)\s+: \[(\d+)\], (?:.*?\d+ bytes, ([\d.]+) ms|timed out)")
 _FPING_ROW = re.compile(r"^(\S+)\s+:((?:\s+(?:\d+(?:\.\d+)?|-))+)$")
 _ALIVE = re.compile(r"^(\S+) is (?:alive \(([\d.]+) ms|unreachable$)")
-_EPOCH = re.compile(r"^\W*(\d{9,}(?:\.\d+)?)\b")
-_DATE = re.compile(r"\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:[.,]\d+)?(?:Z|[+-]\d\d:?\d\d)?")
-_CLOCK = re.compile(r"(?<![\w:.])(\d{1,2}:\d\d:\d\d(?:[.,]\d+)?(?:\s*[AP]M)?)(?![\w:]*::|:\w*:)", re.IGNORECASE)
 _HEAD = re.compile(r"(?:PING|ПІНГ) (\S+) ?\(", re.IGNORECASE)
 _WAITED = re.compile(r"no (?:response|reply|answer)|timed?[ -]?out|unreachable|refused|failed", re.IGNORECASE)
 """Then the time of a line is how long was waited, as ``tcping`` has it."""
@@ -65,15 +63,16 @@ class Ping(NamedTuple):
 
 
 class _Line(NamedTuple):
-    """A ping as its line has it: ``stamp`` is the text of a time, when the line was printed.
+    """A ping as its line has it: ``stamp`` says when the line was printed.
 
-    ``awaited``: the line says only that there is no answer yet.
+    ``awaited``: the line says only that there is no answer yet. ``run``: the place of its run's first ping.
     """
 
-    stamp: str
+    stamp: Stamp
     rtt: float | None
     host: str = ""
     awaited: bool = False
+    run: int = 0
 
 
 class _Totals(NamedTuple):
@@ -130,7 +129,7 @@ def what_is_missing(lines: Iterable[tuple[int, str]], found: bool) -> tuple[int,
 
 def _totals(line: str) -> tuple[int, int] | None:
     """How many pings were sent and how many answered, if the line says so."""
-    text = _after_stamp(line)
+    _, text = split(line)
     if match := _TOTALS.match(text) or _WORDS_FIRST.match(text) or _WINDOWS_TOTALS.search(line):
         return int(match[1]), int(match[2])
     return None
@@ -155,10 +154,6 @@ def lists_changes(pings: Sequence[Ping]) -> bool:
     ordered = sorted(pings, key=lambda each: each.sent or 0.0)
     gaps = [(later.sent or 0.0) - (earlier.sent or 0.0) for earlier, later in pairwise(ordered)]
     return alternates(ordered) and max(gaps) > IRREGULAR * min(filter(None, gaps), default=math.inf)
-
-
-def _after_stamp(line: str) -> str:
-    return line.partition(stamp)[2].lstrip("]|: \t") if (stamp := _stamp(line)) else line
 
 
 def _separated(lines: Iterable[str]) -> Iterator[str]:
@@ -198,14 +193,14 @@ class _Log:
         self._by_address = _mixes_hosts(every)
         self._address = ""  # of the last reply, if that is all that distinguishes the hosts
         for line in every:
-            self._read(line, _stamp(line))
+            self._read(line)
         self._end_run()
         if len({host for _, host in self._heads}) > 1:
             for (first, host), (last, _) in pairwise([*self._heads, (len(self.found), "")]):
                 self.found[first:last] = [each._replace(host=host) for each in self.found[first:last]]
 
-    def _read(self, line: str, stamp: str) -> None:
-        text = _after_stamp(line)
+    def _read(self, line: str) -> None:
+        stamp, text = split(line)
         if match := _FPING.search(line):
             self._add(int(match[2]), _Line(stamp, None if match[3] is None else float(match[3]) / 1e3, match[1]))
         elif match := _FPING_TOTALS.match(text):
@@ -259,7 +254,7 @@ class _Log:
     def _add_row(self, host: str, times: list[str]) -> None:
         """The row of ``fping -C``, which repeats what it may have said line by line."""
         for number, time in enumerate(times):
-            self._numbered.setdefault((host, number), _Line("", None if time == "-" else float(time) / 1e3, host))
+            self._numbered.setdefault((host, number), _Line(Stamp(), None if time == "-" else float(time) / 1e3, host))
         self._last.setdefault(host, 0)
         self._end_run(only=host)
 
@@ -276,8 +271,9 @@ class _Log:
                 if (host, number) in self._numbered:
                     self.found.append(self._numbered.pop((host, number)))
                 elif (gaps := gaps - 1) >= 0:
-                    self.found.append(_Line("", None, host))
+                    self.found.append(_Line(Stamp(), None, host))
             del self._last[host]
+        self.found[self._begun :] = [each._replace(run=self._begun) for each in self.found[self._begun :]]
         self._begun, self._headed = len(self.found), False
 
     def _compare(self, sent: int, received: int, host: str = "") -> None:
@@ -294,9 +290,9 @@ class _Log:
             if sent > max(numbers) - min(numbers) + 1:
                 first = min(*numbers, 0 if host else 1) if max(numbers) <= sent else min(numbers)
                 for number in (first, first + sent - 1):
-                    self._numbered.setdefault((host, number), _Line("", None, host))
+                    self._numbered.setdefault((host, number), _Line(Stamp(), None, host))
         else:
-            self.found += [_Line("", None, host)] * (sent - len(unnumbered))
+            self.found += [_Line(Stamp(), None, host)] * (sent - len(unnumbered))
         self._end_run(sent - received if replies < received else None, host)
         if replies < received and (unlisted := sent - len(self.found[begun:])) > 0:
             self.unlisted += unlisted
@@ -305,7 +301,7 @@ class _Log:
 
 def _mixes_hosts(lines: list[str]) -> bool:
     """Whether these are replies of several hosts, without the heads and totals of their runs."""
-    replies = (_after_stamp(line) for line in lines if _REPLY.search(line) and not _DUPLICATE.search(line))
+    replies = (split(line)[1] for line in lines if _REPLY.search(line) and not _DUPLICATE.search(line))
     addresses = {found[0] for line in replies if (found := _ADDRESS.search(line))}
     return len(addresses) > 1 and not any(_HEAD.search(line) or _totals(line) for line in lines)
 
@@ -321,23 +317,20 @@ def _round_trip(line: str) -> float | None:
     return number * unit / 1e9
 
 
-def _stamp(line: str) -> str:
-    """The time in front of a line, as ``ping -D``, ``fping -D``, ``--apple-time`` and ``ts`` put it there."""
-    if match := _EPOCH.match(line):
-        return match[1]
-    found = _DATE.search(line[:40]) or _CLOCK.search(line[:48])
-    return found[0] if found else ""
+def _times(lines: list[_Line]) -> list[float] | None:
+    """Runs without dates follow each other, so those of one host count as one."""
+    runs = [(each.host, each.run if each.stamp.whole != each.stamp.clock else 0) for each in lines]
+    return seconds_from_first([each.stamp for each in lines], runs)
 
 
 def _timed(found: list[_Line]) -> list[Ping]:
     """With times of sending, if the answered ones have times; of lost ones it lies between its neighbours'."""
-    stamps = [each.stamp for each in found]
-    if alternates(found) and all(stamps) and (own := seconds_of(stamps)):
+    if alternates(found) and (own := _times(found)):
         pings = [Ping(time, each.rtt, each.host) for time, each in zip(own, found, strict=True)]
         if lists_changes(pings):
             return pings
     answered = [place for place, each in enumerate(found) if each.rtt is not None]
-    times = seconds_of([found[place].stamp for place in answered]) if all(found[i].stamp for i in answered) else None
+    times = _times([found[place] for place in answered])
     if times is None:
         return [Ping(None, each.rtt, each.host) for each in found]
     sent: list[float] = []

@@ -44,6 +44,9 @@ _ALSO_WORDS = re.compile(r"(?i)(?<![\w(\[])(?<!\bin )(?:us|s|ns|second)(?=[ /,&+
 DAY = 86_400.0
 _COMPACT = re.compile(r"20\d\d(?:0[1-9]|1[0-2])(?:0[1-9]|[12]\d|3[01])(?:\d{4}|\d{6})?")
 """A date in digits alone, as ``date +%Y%m%d%H%M%S`` prints it."""
+_MERIDIEM = re.compile(r"(?i)\b([ap])\.\s?m\b\.?")
+"""``p.m.`` and ``p. m.``, which pandas takes only without the dots."""
+_TIME_OF_DAY = re.compile(r"\D*\d\d?:[\d:.,]+[^\d+-]*(?:[+-][\d:]+)?")
 _SERIAL = (36_526, 73_051)
 """Days since 1900 from 2000 to 2099, as spreadsheets count them."""
 
@@ -173,20 +176,22 @@ def _dates_of(cells: Sequence[str]) -> list[float] | None:
         pass
     import pandas as pd
 
+    texts = pd.Series([_MERIDIEM.sub(r"\1m", cell) for cell in cells])
     ways = []
     for day_first in (False,) if re.match(r"\d{4}\D", cells[0]) else (True, False):  # nobody writes year, day, month
         try:
-            parsed = pd.to_datetime(pd.Series(list(cells)), format="mixed", dayfirst=day_first, utc=True)
+            parsed = pd.to_datetime(texts, format="mixed", dayfirst=day_first, utc=True)
         except (ValueError, TypeError, OverflowError):
             continue
         found = ((parsed - parsed.min()) / pd.Timedelta(seconds=1)).tolist()
         if not any(math.isnan(each) for each in found):
-            ways.append(found if re.search(r"\d[-/. ]\w+[-/. ]", cells[0]) else _past_midnight(found))
+            ways.append(_past_midnight(found) if _TIME_OF_DAY.fullmatch(cells[0]) else found)
     if len(ways) == 2 and ways[0] != ways[1]:
-        ascending = [way for way in ways if way == sorted(way)]
-        if len(ascending) != 1:
+        # A log that passes midnight once would span a month if its days were read as months.
+        likely = [way for way in ways if max(way) < 2 * DAY] or [way for way in ways if way == sorted(way)]
+        if len(likely) != 1:
             raise UsageError(f"{cells[0]!r} may begin with the day or with the month: write 2024-05-31 10:00:00")
-        return ascending[0]
+        return likely[0]
     return ways[0] if ways else None
 
 

@@ -24,6 +24,7 @@ from .drawings.theme import HEIGHT as HEIGHT
 from .drawings.theme import INK as INK
 from .drawings.theme import PAPER as PAPER
 from .drawings.theme import WIDTH as WIDTH
+from .plotting.fonts import ignoring_missing_letters, noting_missing_letters
 from .plotting.labels import as_typed, with_fitting_labels
 from .plotting.scales import nice_log, plain_log, round_steps
 
@@ -85,7 +86,7 @@ def style() -> Iterator[list[Any]]:
     mpl.use("Agg")
     import seaborn as sns
 
-    with mpl.rc_context(SETTINGS), quiet_seaborn():
+    with mpl.rc_context(SETTINGS), quiet_seaborn(), ignoring_missing_letters():
         yield list(sns.color_palette("colorblind"))
 
 
@@ -421,7 +422,8 @@ def _saved(figure: Figure, salt: str, **options: Any) -> str:
     import matplotlib as mpl
 
     buffer = io.StringIO()
-    with mpl.rc_context({"svg.fonttype": "none", "svg.hashsalt": salt, "font.family": "sans-serif"}):
+    settings: dict[Any, Any] = {"svg.fonttype": "none", "svg.hashsalt": salt, "font.family": "sans-serif"}
+    with mpl.rc_context(settings), ignoring_missing_letters():
         with_fitting_labels(as_typed(figure))
         figure.savefig(buffer, format="svg", metadata={"Date": None, "Creator": None}, **options)
     return buffer.getvalue()
@@ -455,8 +457,9 @@ def to_png(figure: Figure) -> bytes:
     _recolour(figure)
     figure.set_facecolor("#ffffff")
     buffer = io.BytesIO()
-    with_fitting_labels(as_typed(figure))
-    figure.savefig(buffer, format="png", dpi=DPI, facecolor="#ffffff", metadata={"Software": None})
+    with noting_missing_letters():
+        with_fitting_labels(as_typed(figure))
+        figure.savefig(buffer, format="png", dpi=DPI, facecolor="#ffffff", metadata={"Software": None})
     return buffer.getvalue()
 
 

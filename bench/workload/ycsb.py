@@ -34,9 +34,11 @@ from pathlib import Path
 from typing import Any, NoReturn
 
 from ..errors import UsageError, unknown_name
+from ..files.properties import InvalidEscape, Property, properties
+from ..files.text import refuse
+from ..network.tables import opened
 from ..units import listed
 from .choosing import HOT_KEYS, HOT_SHARE
-from .properties import Property, read_properties
 from .query import LONGEST
 from .spec import DISTRIBUTIONS, SKEWED, YCSB, Implied, Workload
 
@@ -81,7 +83,7 @@ def translate(path: Path, given: Collection[str] = (), key_draw: str | None = No
     Raises:
         UsageError: with the line that is wrong.
     """
-    file = _File(path, read_properties(path))
+    file = _File(path, _read(path))
 
     def is_open(option: str) -> bool:
         return not {option, *OVERRIDDEN_BY.get(option, ())}.intersection(given)
@@ -118,6 +120,18 @@ def translate(path: Path, given: Collection[str] = (), key_draw: str | None = No
     return Translated(options, tuple(notes))
 
 
+def _read(path: Path) -> dict[str, Property]:
+    """The properties by name. As in Java, the last of several counts. No line is quoted, as it may hold a password."""
+    try:
+        found = list(properties(opened(path).text))
+    except InvalidEscape as error:
+        refuse(path, error.line, "Java reads \\u as the number of a character: write two backslashes for one")
+    for each in found:
+        if not re.fullmatch(r"[\w.:= -]+", each.key):
+            refuse(path, each.line, "this is not a property such as recordcount=1000, nor a # comment")
+    return {each.key: each for each in found}
+
+
 def _typed(option: str, value: object) -> str:
     flag = f"--{option.replace('_', '-')}"
     return flag if value is True else f"{flag} {str(value).removesuffix('.0')}"
@@ -148,7 +162,7 @@ class _File:
             self.refuse("workload", "is not read: only YCSB's CoreWorkload is, which go-ycsb calls core")
 
     def refuse(self, name: str, reason: str) -> NoReturn:
-        line, value = self.properties[name]
+        _, value, line = self.properties[name]
         if "#" in value:
             reason += "; a comment needs a line of its own"
         raise UsageError(f"{self.path}, line {line}: {name}={value[:60]} {reason}")
@@ -208,7 +222,7 @@ class _File:
     def ignored(self) -> list[str]:
         """Their names. Values are not shown, because a file may also hold the password of a database."""
         found = []
-        for name, (_, value) in self.properties.items():
+        for name, value, _ in self.properties.values():
             if name not in USED and ALWAYS.get(name) != value.lower():
                 unset = [each for each in USED if each not in self.properties]
                 meant = [] if name in ALWAYS else difflib.get_close_matches(name.lower(), unset, n=1, cutoff=0.88)

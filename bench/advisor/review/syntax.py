@@ -6,8 +6,9 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
-import javaproperties
 import yaml
+
+from ...files import properties as java
 
 SECTIONS = frozenset((
     "bootstrap", "bootstrap.dcs", "bootstrap.dcs.postgresql", "bootstrap.dcs.postgresql.parameters",
@@ -64,15 +65,11 @@ def _unquoted(word: str) -> str:
 
 
 def properties(text: str) -> Iterator[Entry]:
-    """Java's properties. Kafka and ZooKeeper trim the values."""
-    number = 1
+    """Java's properties."""
     try:
-        for each in javaproperties.parse(text):
-            if isinstance(each, javaproperties.KeyValue):
-                yield Entry(each.key, each.value.strip(), number)
-            number += each.source.count("\n")
-    except javaproperties.InvalidUEscapeError:
-        raise Malformed(number) from None
+        yield from (Entry(*each) for each in java.properties(text))
+    except java.InvalidEscape as error:
+        raise Malformed(error.line) from None
 
 
 def yaml_keys(text: str) -> Iterator[Entry]:

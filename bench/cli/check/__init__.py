@@ -72,7 +72,7 @@ class CheckCommand(SectionedCommand):
     "Options",
     "--encoding",
     metavar="NAME",
-    help="Text encoding of the file.  [default: detected from its first bytes, else utf-8]",
+    help="Text encoding of the file.  [default: detected]",
 )
 @option("Options", "--time-unit", metavar="UNIT", help="Unit of timestamps: ns, us, ms or s.  [default: ns]")
 @option("Options", "--budget", type=NUMBER, default=20.0, help="Seconds per checker.  [default: 20]")

@@ -63,4 +63,3 @@ class Source(TextFile):
         self.has_locks = False
         self.readings: list[Reading] = []
         self.notes: list[str] = []
-        self.advice = "say which (--encoding cp1252, for example), or save it as UTF-8"

@@ -6,6 +6,7 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 
 from ...literal import printable
+from .fonts import ignoring_missing_letters
 from .scales import with_scale
 
 if TYPE_CHECKING:
@@ -45,7 +46,7 @@ def draw_as_typed(draw: Callable[[], Figure]) -> Figure:
     """The figure that a function draws, with labels as typed even while it measures them, as seaborn does."""
     import matplotlib as mpl
 
-    with mpl.rc_context({"text.parse_math": False}):
+    with mpl.rc_context({"text.parse_math": False}), ignoring_missing_letters():
         return as_typed(draw())
 
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import warnings
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -11,6 +10,7 @@ from ...errors import UsageError
 from ...results.files import check_not_stored
 from ..plots import SETTINGS, quiet_seaborn
 from .draw import draw
+from .fonts import ignoring_missing_letters, noting_missing_letters
 from .layout import Look
 from .plot import Plot
 
@@ -54,7 +54,7 @@ def paper_figure(plot: Plot, width: float) -> Figure:
         "figure.facecolor": look.paper,
         "grid.color": "#dddddd",
     }
-    with mpl.rc_context(settings), quiet_seaborn():
+    with mpl.rc_context(settings), quiet_seaborn(), ignoring_missing_letters():
         return draw(plot, look)
 
 
@@ -75,8 +75,7 @@ def save(figure: Figure, out: Path, dpi: int = DPI) -> None:
     check_format(out)
     check_not_stored(out)
     # Publishers refuse the Type 3 fonts that Matplotlib embeds by default.
-    with mpl.rc_context({"pdf.fonttype": 42, "svg.hashsalt": "plot"}), warnings.catch_warnings():
-        warnings.filterwarnings("once", "Glyph .* missing")
+    with mpl.rc_context({"pdf.fonttype": 42, "svg.hashsalt": "plot"}), noting_missing_letters():
         try:
             out.parent.mkdir(parents=True, exist_ok=True)
             with replacing(out) as file:

@@ -147,7 +147,7 @@ def test_what_is_wrong_with_a_trace_is_said_with_its_line(tmp_path: Path, text: 
 
 def test_bytes_that_are_no_text(tmp_path: Path) -> None:
     path = tmp_path / "x.csv"
-    path.write_bytes(b"latency_ms\n\xff\xfe\n")
+    path.write_bytes(b"latency_ms\n\xff\xfe" + bytes(100))
     with pytest.raises(UsageError, match="line 2: this is not text in UTF-8"):
         read_latency(path)
 

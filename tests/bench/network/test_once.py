@@ -27,7 +27,7 @@ def test_further_cells_and_notes_parse_nothing(
     (file := tmp_path / "measured.txt").write_text(text)
     options = {option: str(file)}
     first, notes = bench.make_trial("raft", **options), input_notes(options)
-    monkeypatch.delattr(tables, "Source")  # through which every parser opens its file
+    monkeypatch.delattr(tables, "TextFile")  # through which every parser opens its file
     assert bench.make_trial("raft", nodes=5, **options).network == first.network
     assert input_notes(options) == notes
 

@@ -56,7 +56,7 @@ def load(path: str, **options: object) -> Workload:
         (SHOP.replace("site.ycsb.workloads.CoreWorkload", "core"), "utf-8"),
         (SHOP.replace("=0.6", "=0.6f").replace("=0.2", "=.2D").replace("=250", "=+250"), "utf-8"),
         (SHOP.replace("=zipfian", "=\\u007aipfian").replace("recordcount", "record\\u0063ount"), "utf-8"),
-        (SHOP + "db\\:url=C\\:\\users \\ud83d\\ude00", "utf-8"),
+        (SHOP + "db\\:url=C\\:\\\\users \\ud83d\\ude00", "utf-8"),
         ("recordcount=7\n" + SHOP.replace("=zipfian", "=zip\\\n    fian"), "utf-8"),
     ],
 )
@@ -131,6 +131,7 @@ def test_the_notes_name_what_is_ignored_and_never_its_value(tmp_path: Path) -> N
     ("text", "said"),
     [
         ("", "is no workload of YCSB"),
+        ("recordcount=5\ndb.path=C:\\users", "line 2: .*two backslashes"),
         ("from,to,rtt_ms\n", "line 1: this is not a property"),
         ("readproportion=1", "has no recordcount: add one, as in recordcount=1000, or give --keys"),
         ("readproportion=1\nrecordCount=5", "has no recordcount, but recordCount"),

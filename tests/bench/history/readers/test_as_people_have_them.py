@@ -89,11 +89,26 @@ def test_encodings_and_compressions(tmp_path: Path) -> None:
     assert "it holds 2 files (a, b)" in refusal(tmp_path, zipped(data, "a", "b"))
 
 
-def test_legacy_code_pages_are_asked_for(tmp_path: Path) -> None:
+@pytest.mark.parametrize(
+    ("value", "encoding", "before"),
+    [("Zürich", "cp1252", 3000), ("Привет, мир", "cp1251", 0), ("東京のサーバー", "cp932", 0)],
+)
+def test_an_older_code_page_is_detected(tmp_path: Path, value: str, encoding: str, before: int) -> None:
+    early = [("invoke", 0, "write", 1), ("ok", 0, "write", 1)] * before
+    text = jsonl([*early, ("invoke", 0, "write", value), ("ok", 0, "write", value)])
+    assert recorded(tmp_path, text.encode(encoding)).history[before].argument == value
+
+
+@pytest.mark.parametrize("value", ["a+AGE-b +ZeVnLIqe- x", "a ~{<:Ky~} b"])
+def test_ascii_is_not_taken_for_an_encoding_that_consists_of_it(tmp_path: Path, value: str) -> None:
+    text = jsonl([("invoke", 0, "write", value), ("ok", 0, "write", value)])
+    assert recorded(tmp_path, text).history[0].argument == value
+
+
+def test_a_named_encoding_overrides_the_detected_one(tmp_path: Path) -> None:
     text = jsonl([("invoke", 0, "write", "Zoë"), ("ok", 0, "write", "Zoë")])
-    words = refusal(tmp_path, text.encode("cp1252"))
-    assert words.startswith("line 1: this is not text in UTF-8: 'Zoë' ") and "--encoding cp1252" in words
-    assert recorded(tmp_path, text.encode("cp1252"), encoding="cp1252").history[0].argument == "Zoë"  # type: ignore[union-attr]
+    assert recorded(tmp_path, text.encode("cp1252"), encoding="cp1251").history[0].argument == "Zoл"
+    assert refusal(tmp_path, text.encode("cp1252"), encoding="utf-8").startswith("line 1: ")
     assert "unknown encoding 'cp99'" in refusal(tmp_path, text, encoding="cp99")
 
 
@@ -358,7 +373,7 @@ def test_errors_are_free_text(tmp_path: Path) -> None:
         assert verdict(tmp_path, text) == "valid", error
     text = '0\t:invoke\t:write\t"%s"\n0\t:info\t:write\t"%s"\tZeitüberschreitung\n'
     assert len(recorded(tmp_path, (text % ("a", "a")).encode("cp1252")).history) == 1
-    assert refusal(tmp_path, (text % ("ä", "ä")).encode("cp1252")).startswith("line 1: this is not text in UTF-8; give")
+    assert recorded(tmp_path, (text % ("ä", "ä")).encode("cp1252")).history[0].argument == "ä"
 
 
 @pytest.mark.parametrize(

@@ -135,7 +135,6 @@ class TestJsonl:
             ('{"process": 0, "f": "read"}', 1, "missing required field `type`"),
             ("[1, 2]", 1, "Expected `object`, got `int`"),
             ("hello", 1, "this is not JSON"),
-            (b'{"type": "invoke", "f": "\xff"}', 1, "this is not text in UTF-8"),
             ('{"type": "invoke", "index": 4}\n\n{"type": "ok", "index": 3}', 3, "index 3 after 4"),
         ],
     )  # fmt: skip
