@@ -85,7 +85,7 @@ class Mutant:
             of the protocol, the simulator or the nemesis may outdate; ``python -m bench.hunt.renew`` notes another.
             0: none is known, and only a scenario shows it.
         params: parameters under which the mistake matters, where the defaults do not show it.
-        extremes: those of its torture trials (:mod:`bench.hunt.extremes`), for a mistake that is too rare with the
+        extremes: those of its torture trials (:mod:`bench.trial.extremes`), for a mistake that is too rare with the
             ones that the seeds draw. None: each seed draws its own.
     """
 

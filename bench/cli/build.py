@@ -19,8 +19,6 @@ from ..faults.notation import exact_duration
 from ..faults.presets import schedule
 from ..faults.repeats import parse_faults
 from ..faults.spec import AnyFault, Nemesis
-from ..hunt.extremes import parse_extremes
-from ..hunt.torture import torture
 from ..network.latency import Latency, parse_latency
 from ..network.measured import file_of, is_file, logged_network, network_of, read_latency
 from ..network.spec import Network
@@ -31,11 +29,13 @@ from ..runtime.calibration import check_service, kept
 from ..trial import ServiceTimes, Trial, check_duration, check_nodes
 from ..trial.clockbound import sparing_clocks
 from ..trial.durations import durations
+from ..trial.extremes import parse_extremes
 from ..trial.harness import Link
 from ..trial.leader_region import check_leader_region
 from ..trial.mutation import find_mutant, load_family
 from ..trial.params import build_configs, check_units, parse_params
 from ..trial.programs import is_program, server_names
+from ..trial.torture import torture
 from ..units import NS_PER, check_seconds, format_duration, parse_duration
 from ..workload.loads import REGISTER, check_preload, kind_of, other_mixes, served, with_functions
 from ..workload.maelstrom import LIN_KV

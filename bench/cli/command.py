@@ -13,18 +13,18 @@ from ..bundle import families
 from ..faults.notation import exact_duration, format_latency
 from ..faults.repeats import format_faults
 from ..faults.spec import Nemesis
-from ..hunt.extremes import NONE
-from ..hunt.torture import torture
 from ..network.latency import Constant
 from ..network.measured import file_of
 from ..network.placement import in_turn
 from ..network.presets import NETWORKS
 from ..network.spec import Network
 from ..trial import Trial
+from ..trial.extremes import NONE
 from ..trial.mutation import load_family
 from ..trial.params import format_value
 from ..trial.programs import is_program
 from ..trial.timing import timing_of
+from ..trial.torture import torture
 from ..units import seconds
 from ..workload.loads import REGISTER, other_mixes
 from ..workload.maelstrom import PREFIX

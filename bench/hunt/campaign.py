@@ -43,8 +43,8 @@ from ..provenance import provenance
 from ..run import run_checks
 from ..trial import Trial
 from ..trial.mutation import changed_lines, load_family
+from ..trial.torture import torture
 from ..units import plural
-from .torture import torture
 
 RICH = 5000
 """Events of a run that is long enough for a fault and its consequences; the report says how many seeds had so many."""

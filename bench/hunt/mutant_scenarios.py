@@ -14,11 +14,11 @@ from protocols.registry import MODULES
 
 from ..errors import UsageError
 from ..run import prepare, run_trial
+from ..trial.torture import torture
 from .scenario import Scenario, load_script
 from .shrink.recording import record_steps
 from .shrink.shrink import Shrunk, shrink, write_shrunk
 from .shrink.untimed import play
-from .torture import torture
 
 FOLDER = Path(__file__).with_name("scenarios")
 SHRINK_S = 120.0

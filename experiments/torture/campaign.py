@@ -8,11 +8,11 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from bench.hunt.campaign import LEAST_OK
-from bench.hunt.torture import torture
 from bench.results.answer import Choice, Comparison, words
 from bench.results.result import Panel
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.trial import Result, Trial
+from bench.trial.torture import torture
 
 if TYPE_CHECKING:
     import pandas as pd

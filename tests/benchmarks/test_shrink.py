@@ -7,9 +7,9 @@ from typing import Any
 
 from bench.faults.spec import Nemesis
 from bench.hunt.shrink.shrink import Shrunk, shrink
-from bench.hunt.torture import torture
 from bench.run import run_trial
 from bench.trial import Trial
+from bench.trial.torture import torture
 
 MS = 1_000_000
 

@@ -37,8 +37,8 @@ def serve() -> None:
     import msgspec
 
     from bench.hunt.campaign import judge
-    from bench.hunt.torture import torture
     from bench.run import run_trial
+    from bench.trial.torture import torture
 
     for line in sys.stdin:
         verb, protocol, seed = json.loads(line)

@@ -10,7 +10,6 @@ from unittest.mock import patch
 from msgspec.structs import replace
 
 from bench.faults.spec import Crash
-from bench.hunt.torture import torture
 from bench.network.latency import Constant, Mixture, Uniform
 from bench.network.spec import Network
 from bench.run import run_trial
@@ -18,6 +17,7 @@ from bench.runtime.engine import Engine
 from bench.runtime.sim.machine import MESSAGE
 from bench.trial import Result, ServiceTimes, Trial
 from bench.trial.params import build_configs
+from bench.trial.torture import torture
 from protocols.registry import load
 
 MS = 1_000_000

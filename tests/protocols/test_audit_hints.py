@@ -8,10 +8,10 @@ from typing import Any
 import msgspec
 import pytest
 
-from bench.hunt.torture import torture
 from bench.run import prepare
 from bench.runtime.sim.run import simulate
 from bench.trial import Trial
+from bench.trial.torture import torture
 from protocols.audit import Audit, watch_of
 from protocols.consensus import raft
 from protocols.family import Invariant

@@ -23,7 +23,6 @@ from hypothesis import strategies as st
 
 import bench
 from bench.checkers.registry import MODELS as MODELS_OF_HISTORIES
-from bench.hunt.torture import torture
 from bench.network import Constant, Exponential, Network
 from bench.plugins import protocol_names, register_protocol
 from bench.run import run_trial
@@ -34,6 +33,7 @@ from bench.trial import Result, ServiceTimes, Trial
 from bench.trial.mutation import changed_lines, load_family
 from bench.trial.params import build_configs
 from bench.trial.record import RunRecord
+from bench.trial.torture import torture
 from bench.workload.spec import Workload
 from protocols.consensus.clients import LogClient
 from protocols.family import Family, Invariant
@@ -203,7 +203,7 @@ def other_process() -> Iterator[subprocess.Popen[str]]:
     script = (
         "import sys\n"
         "from bench.run import run_trial\n"
-        "from bench.hunt.torture import torture\n"
+        "from bench.trial.torture import torture\n"
         "for name, *seeds in map(str.split, sys.stdin):\n"
         "    trials = (torture(name, int(seed), duration=800_000_000) for seed in seeds)\n"
         "    print(*(run_trial(trial)[0].trace_hash for trial in trials), flush=True)\n"

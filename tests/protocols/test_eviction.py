@@ -8,9 +8,9 @@ import pytest
 from msgspec.structs import replace
 
 from bench.errors import UsageError
-from bench.hunt.torture import torture
 from bench.run import run_trial
 from bench.trial.params import build_configs
+from bench.trial.torture import torture
 from protocols.consensus.clients import ClientConfig, Done, LogClient
 from protocols.consensus.pbft.messages import Reply
 from protocols.eviction import FLOOR, EvictingKeyValue, Refused

@@ -5,9 +5,9 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any
 
-from bench.hunt.torture import torture
 from bench.run import prepare
 from bench.runtime.sim.run import simulate
+from bench.trial.torture import torture
 from protocols.audit import Audit, Turn
 from protocols.common_audits import Check
 from protocols.fused import Findings, fused

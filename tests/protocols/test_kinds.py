@@ -6,8 +6,8 @@ import msgspec
 import pytest
 
 from bench import plugins
-from bench.hunt.torture import torture
 from bench.run import run_trial
+from bench.trial.torture import torture
 from bench.workload.loads import served
 from protocols.registry import MODULES, load
 from tests.effort import amount

@@ -8,9 +8,9 @@ import msgspec
 import pytest
 
 import bench
-from bench.hunt.torture import torture
 from bench.run import run_trial
 from bench.trial import Trial
+from bench.trial.torture import torture
 from protocols.replication.isr import PRESETS
 from tests.effort import amount
 from tests.protocols import test_conformance as battery

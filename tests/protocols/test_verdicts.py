@@ -19,11 +19,11 @@ from bench.assessment.judgement import harm_of
 from bench.checkers.table import model_named
 from bench.cli import main
 from bench.faults.spec import Crash, FaultRecord
-from bench.hunt.torture import torture
 from bench.results import single_runs
 from bench.run import prepare, run_trial
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord, events_of, moment
+from bench.trial.torture import torture
 from bench.workload.loads import other_mixes, served
 from protocols.registry import MODULES, load
 from tests.seeds import catching_seed

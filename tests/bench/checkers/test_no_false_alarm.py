@@ -1,6 +1,6 @@
 """Correct runs of a linearizable store under every fault are valid, in the eyes of every algorithm that can judge them.
 
-Each seed is a torture trial of Raft (:mod:`bench.hunt.torture`). QUORUMBENCH_ALARM_RUNS=1500 is the long run, of which
+Each seed is a torture trial of Raft (:mod:`bench.trial.torture`). QUORUMBENCH_ALARM_RUNS=1500 is the long run, of which
 a thousand count; ``python -m bench.hunt.campaign raft --seeds 1500`` is the same with the invariants of the protocol.
 """
 
@@ -19,8 +19,8 @@ from bench.faults.nemesis import KINDS
 from bench.history.history import CAS, FAIL, NEVER, NIL, NOTHING, READ, History
 from bench.history.operations import MISSING, Operation
 from bench.hunt.campaign import LEAST_OK
-from bench.hunt.torture import torture
 from bench.run import run_trial
+from bench.trial.torture import torture
 
 RUNS = int(os.environ.get("QUORUMBENCH_ALARM_RUNS", "12"))
 NAMES = ("read", "write", "cas")

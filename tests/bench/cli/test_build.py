@@ -7,10 +7,10 @@ from bench.cli.command import command_of, same_trial
 from bench.cli.run import command as run_command
 from bench.errors import UsageError
 from bench.faults.spec import Crash, Nemesis
-from bench.hunt.torture import torture
 from bench.network.latency import Constant, Empirical, Lognormal
 from bench.network.spec import Network
 from bench.trial import Trial
+from bench.trial.torture import torture
 from bench.workload.spec import PRESETS
 
 MS = 1_000_000

@@ -15,10 +15,10 @@ import pytest
 
 from bench.faults.spec import Crash, FaultRecord
 from bench.hunt.scenario import Scenario, load_script, of_trial, script_of
-from bench.hunt.torture import torture
 from bench.results import single_runs
 from bench.run import run_trial
 from bench.trial import Trial
+from bench.trial.torture import torture
 from bench.workload.spec import Call, Workload
 from tests.seeds import catching_seed
 

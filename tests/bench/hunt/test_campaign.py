@@ -10,8 +10,8 @@ import pytest
 from click.testing import CliRunner
 
 from bench.hunt.campaign import Outcome, judge, main
-from bench.hunt.torture import torture
 from bench.run import run_trial
+from bench.trial.torture import torture
 from protocols.registry import load
 from tests.seeds import catching_seed
 

@@ -16,10 +16,10 @@ from bench.errors import UsageError
 from bench.faults.nemesis import generate
 from bench.faults.notation import format_fault, parse_fault, tag_of
 from bench.faults.spec import ClockDrift, Depose, Idle
-from bench.hunt.extremes import EXTREMES, drawn
-from bench.hunt.torture import DURATION, torture
 from bench.run import run_trial
 from bench.trial import Trial
+from bench.trial.extremes import EXTREMES, drawn
+from bench.trial.torture import DURATION, torture
 from bench.workload.loads import served_mixes
 from bench.workload.spec import Workload
 from protocols.node import SECOND

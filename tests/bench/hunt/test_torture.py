@@ -8,8 +8,8 @@ import pytest
 
 from bench.faults.nemesis import GENERAL, KINDS
 from bench.hunt.campaign import Outcome, judge
-from bench.hunt.torture import torture
 from bench.run import run_trial
+from bench.trial.torture import torture
 from protocols.registry import load
 
 SEEDS = range(3, 27)

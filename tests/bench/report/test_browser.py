@@ -45,8 +45,8 @@ def fixture_tab(browser: Browser) -> Page:
 @pytest.fixture(scope="module", name="caught")
 def fixture_caught() -> Result:
     """A real mutant's violation."""
-    from bench.hunt.torture import torture
     from bench.run import run_trial
+    from bench.trial.torture import torture
 
     return run_trial(torture("raft", catching_seed("raft", "half-is-a-majority"), "half-is-a-majority"))[0]
 

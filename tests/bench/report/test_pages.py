@@ -300,7 +300,7 @@ def test_markdown_is_not_taken_for_markup() -> None:
 
 @pytest.fixture(scope="module", name="caught")
 def fixture_caught() -> Result:
-    from bench.hunt.torture import torture
+    from bench.trial.torture import torture
 
     found = (run_trial(torture("raft", seed, "stale-read-by-deposed-leader", extremes=()))[0] for seed in range(2, 60))
     return next(each for each in found if any(verdict.rows for verdict in each.violations))

@@ -281,8 +281,8 @@ def test_numbers_are_written_with_three_digits() -> None:
 
 
 def test_a_real_mutants_violation_is_drawn(tmp_path: Path) -> None:
-    from bench.hunt.torture import torture
     from bench.run import run_trial
+    from bench.trial.torture import torture
 
     bad = run_trial(torture("raft", catching_seed("raft", "half-is-a-majority"), "half-is-a-majority"))[0]
     file = tmp_path / "result.json"

@@ -9,13 +9,13 @@ import msgspec
 import pytest
 
 from bench.history import HistoryBuilder
-from bench.hunt.torture import torture
 from bench.python import make_trial
 from bench.run import prepare, run_trial
 from bench.trial import Result, claims
 from bench.trial.existing import Existing
 from bench.trial.happened import happened_in
 from bench.trial.record import RunRecord
+from bench.trial.torture import torture
 from protocols.risks import ANYTHING, CLOCK_FAULT, CRASH, FAILOVER
 from tests.toys.worlds import Prompt
 

@@ -12,7 +12,6 @@ import pytest
 
 from bench.cli.command import command_of
 from bench.hunt.shrink.oracle import run_against
-from bench.hunt.torture import torture
 from bench.python import make_trial
 from bench.run import prepare, run_trial
 from bench.runtime.sim.run import simulate
@@ -20,6 +19,7 @@ from bench.trial import Result, Trial
 from bench.trial.mutation import load_family
 from bench.trial.remedies import notes
 from bench.trial.timing import timing_of, with_timeouts
+from bench.trial.torture import torture
 from bench.workload.spec import Workload
 from protocols.node import SECOND, Context, Durable, on, on_timer
 from protocols.registry import MODULES, load

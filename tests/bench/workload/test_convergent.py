@@ -9,9 +9,9 @@ import pytest
 from bench import plugins
 from bench.errors import UsageError
 from bench.history.readers.columns import operations_of
-from bench.hunt.torture import torture
 from bench.run import run_trial
 from bench.trial import Trial
+from bench.trial.torture import torture
 from bench.workload.final import FinalRead, Order
 from bench.workload.loads import make_load, other_mixes
 from bench.workload.script import parse_call

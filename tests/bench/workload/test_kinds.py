@@ -11,10 +11,10 @@ from bench import plugins
 from bench.checkers.judging import judge, model_of
 from bench.errors import UsageError
 from bench.history.storage import read_history, write_history
-from bench.hunt.torture import torture
 from bench.python import history_frame
 from bench.run import run_trial
 from bench.trial import Result, Trial
+from bench.trial.torture import torture
 from bench.workload.loads import kind_of, other_mixes, served, with_functions
 from bench.workload.script import format_call, parse_call
 from bench.workload.spec import Workload

@@ -13,13 +13,13 @@ from bench.errors import UsageError
 from bench.faults.nemesis import GENERAL
 from bench.faults.notation import parse_fault
 from bench.faults.spec import ClockJump
-from bench.hunt.torture import torture
 from bench.network import Constant, Exponential, Network
 from bench.report.sentences.protocol_metrics import matters
 from bench.run import run_trial
 from bench.trial import Result, Trial
 from bench.trial.mutation import find_mutant
 from bench.trial.promises import failed
+from bench.trial.torture import torture
 from bench.workload.spec import Workload
 from protocols.clocks.mvcc import family
 

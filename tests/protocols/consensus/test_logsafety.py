@@ -10,9 +10,9 @@ from typing import Any
 
 import pytest
 
-from bench.hunt.torture import torture
 from bench.run import prepare
 from bench.runtime.sim.run import simulate
+from bench.trial.torture import torture
 from protocols.consensus.logsafety import invariants
 from protocols.consensus.logview import LogView, glance
 from protocols.node import ConventionError

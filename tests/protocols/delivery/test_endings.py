@@ -7,11 +7,11 @@ from typing import Any
 import pytest
 
 from bench.cli.summary import verdict_line
-from bench.hunt.torture import torture
 from bench.network import Constant, Network
 from bench.run import prepare, run_trial
 from bench.runtime.sim.run import Simulation
 from bench.trial import Result, Trial
+from bench.trial.torture import torture
 from bench.workload.spec import Call, Workload
 from protocols.delivery.kafka.messages import Marker
 from protocols.delivery.kafka.partition import FETCHED, Partition

@@ -10,10 +10,10 @@ from bench.errors import UsageError
 from bench.faults.spec import AnyFault, Crash, Pause
 from bench.history import OK
 from bench.history.readers.columns import operations_of
-from bench.hunt.torture import torture
 from bench.network import Constant, Network
 from bench.run import prepare, run_trial
 from bench.trial import Result, Trial
+from bench.trial.torture import torture
 from bench.workload.spec import Call, Workload
 from protocols.delivery.kafka.coordinator import Transaction
 from protocols.delivery.kafka.messages import (

@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from bench.faults.spec import Crash
-from bench.hunt.torture import MS, torture
 from bench.run import run_trial
+from bench.trial.torture import MS, torture
 
 CRASHES = tuple(Crash(at=at * MS, target=f"c{1 + at % 3}", down=10 * MS) for at in range(200, 1000, 100))
 

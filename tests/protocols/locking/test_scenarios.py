@@ -6,12 +6,12 @@ import pytest
 
 from bench.errors import UsageError
 from bench.faults.notation import parse_fault
-from bench.hunt.torture import torture
 from bench.network import Constant, Network
 from bench.run import run_trial
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
 from bench.trial.sessions import scripted, times
+from bench.trial.torture import torture
 from bench.workload.script import parse_call
 from bench.workload.spec import Workload
 

@@ -8,11 +8,11 @@ import msgspec
 import pytest
 
 from bench.faults.spec import Crash
-from bench.hunt.torture import torture
 from bench.network import Constant, Exponential, Network
 from bench.run import run_trial
 from bench.runtime.sim.world import World
 from bench.trial import Result, ServiceTimes, Trial
+from bench.trial.torture import torture
 from bench.workload.loads import other_mixes
 from bench.workload.spec import Workload
 from protocols.node import Fail, Ok, Outcome

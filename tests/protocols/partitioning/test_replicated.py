@@ -9,10 +9,10 @@ import msgspec
 import pytest
 
 from bench.faults.spec import Crash, DrainRestart, SlowDisk
-from bench.hunt.torture import torture
 from bench.network import Constant, Network
 from bench.run import run_trial
 from bench.trial import Result, ServiceTimes, Trial
+from bench.trial.torture import torture
 from bench.workload.spec import Workload
 from protocols.partitioning.replicated import ClientConfig, ServerConfig
 from protocols.partitioning.replicated.placing import group_of, members_of

@@ -10,10 +10,10 @@ import pytest
 
 from bench.faults.notation import parse_fault
 from bench.faults.spec import Crash
-from bench.hunt.torture import torture
 from bench.network import Constant, Network
 from bench.run import run_trial
 from bench.trial import Result, ServiceTimes, Trial
+from bench.trial.torture import torture
 from bench.workload.spec import Workload
 from protocols.partitioning.store.placing import entries_at_first, plan
 

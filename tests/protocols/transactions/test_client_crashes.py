@@ -8,9 +8,9 @@ import msgspec
 import pytest
 
 from bench.faults.spec import Crash
-from bench.hunt.torture import MS, torture
 from bench.run import run_trial
 from bench.trial import Trial
+from bench.trial.torture import MS, torture
 
 DURATION = 2000 * MS
 

@@ -7,10 +7,10 @@ from typing import Any
 import pytest
 
 from bench.faults.spec import Cut
-from bench.hunt.torture import torture
 from bench.network import Constant, Network
 from bench.run import run_trial
 from bench.trial import Trial
+from bench.trial.torture import torture
 from bench.workload.spec import Call, Workload
 
 MS = 1_000_000

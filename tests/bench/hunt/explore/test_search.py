@@ -16,11 +16,11 @@ from bench.hunt.explore.search import Explorer, Found, Scope
 from bench.hunt.explore.steps import TICK, Cluster, Step
 from bench.hunt.shrink.recording import record_steps
 from bench.hunt.shrink.untimed import play
-from bench.hunt.torture import torture
 from bench.run import prepare
 from bench.trial import Trial
 from bench.trial.mutation import load_family
 from bench.trial.params import build_configs
+from bench.trial.torture import torture
 from bench.workload.spec import Workload
 from protocols.family import Family
 from protocols.node import Context, Durable, Node, on, on_timer

@@ -9,9 +9,9 @@ from bench.faults import spec
 from bench.faults.notation import format_fault, parse_fault
 from bench.faults.spec import FaultRecord, Nemesis
 from bench.hunt.shrink.explicit import explicit, explicit_faults
-from bench.hunt.torture import torture
 from bench.run import run_trial
 from bench.trial import Trial
+from bench.trial.torture import torture
 from bench.workload.spec import Workload
 
 MS = 1_000_000

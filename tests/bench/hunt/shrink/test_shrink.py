@@ -13,9 +13,9 @@ from bench.hunt.shrink.recording import record_steps
 from bench.hunt.shrink.reduce import Shrinker, size_of
 from bench.hunt.shrink.shrink import Shrunk, shrink
 from bench.hunt.shrink.untimed import Schedule, UntimedShrinker, play
-from bench.hunt.torture import torture
 from bench.run import prepare, run_trial
 from bench.trial import Trial
+from bench.trial.torture import torture
 from tests.seeds import catching_seed
 
 MS = 1_000_000

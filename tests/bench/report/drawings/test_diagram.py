@@ -259,9 +259,9 @@ def test_small_helpers() -> None:
 def test_a_real_violation() -> None:
     """A mutant of Raft, traced: the picture of its violation names the nodes that broke it."""
     from bench.assessment.assess import assess
-    from bench.hunt.torture import torture
     from bench.run import prepare
     from bench.runtime.sim.run import simulate
+    from bench.trial.torture import torture
 
     for seed in range(1, 20):
         trial = torture("raft", seed, "double-vote", trace=True, extremes=())

@@ -8,9 +8,9 @@ from bench import make_trial
 from bench.hunt.shrink.explicit import explicit
 from bench.hunt.shrink.recording import record_steps
 from bench.hunt.shrink.untimed import play
-from bench.hunt.torture import torture
 from bench.run import prepare, run_checks, run_trial
 from bench.trial import Trial
+from bench.trial.torture import torture
 from protocols.node import SECOND
 from tests.seeds import catching_seed
 

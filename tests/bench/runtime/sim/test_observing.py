@@ -9,10 +9,10 @@ from typing import Any
 import msgspec
 import pytest
 
-from bench.hunt.torture import torture
 from bench.run import prepare
 from bench.runtime.sim.run import Simulation
 from bench.runtime.sim.world import World
+from bench.trial.torture import torture
 from protocols.audit import OPERATOR, OTHER, REPLY, REQUEST, Audit, Turn, Watch, each_incarnation
 from protocols.node import Drain
 from protocols.requests import Read

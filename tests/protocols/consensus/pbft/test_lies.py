@@ -7,10 +7,10 @@ from collections import Counter
 import pytest
 
 from bench.faults.spec import Byzantine
-from bench.hunt.torture import torture
 from bench.network import Lognormal, Network
 from bench.run import run_trial
 from bench.trial import Result, Trial
+from bench.trial.torture import torture
 from bench.workload.spec import Workload
 from protocols.consensus.pbft.lies import LIES
 from protocols.consensus.pbft.quorum import faults

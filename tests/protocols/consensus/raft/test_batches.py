@@ -5,9 +5,9 @@ from __future__ import annotations
 import msgspec
 import pytest
 
-from bench.hunt.torture import torture
 from bench.run import run_trial
 from bench.trial import Trial
+from bench.trial.torture import torture
 from bench.workload.spec import Workload
 from protocols.consensus.raft.client import Client
 from protocols.consensus.raft.config import ClientConfig

@@ -203,8 +203,8 @@ def test_a_killed_leader_is_replaced_long_before_an_election_timeout() -> None:
 
 @pytest.mark.parametrize("seed", range(1, 1 + amount(20, 5)))
 def test_broken_streams_that_are_heeded_break_nothing_else(seed: int) -> None:
-    from bench.hunt.torture import torture
     from bench.run import run_trial
+    from bench.trial.torture import torture
 
     more = ({}, {"max_entries": 2}, {"snapshot_entries": 20, "snapshot_trailing": 5}, {"membership_change": "single"})
     params = {"heed_disconnects": True, **more[seed % len(more)]}

@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 import bench
-from bench.hunt.torture import torture
 from bench.run import run_trial
+from bench.trial.torture import torture
 from protocols.consensus.clients import Done, Submit
 from protocols.consensus.transfer import GetState, Piece
 from protocols.consensus.zab.config import ServerConfig

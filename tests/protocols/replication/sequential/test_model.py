@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
-from bench.hunt.torture import torture
 from bench.run import run_trial
+from bench.trial.torture import torture
 
 from ..chain.trials import read, write
 from ..memory.trials import STORE_BUFFERING, delays, played, seen

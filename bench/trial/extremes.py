@@ -35,11 +35,11 @@ from ..faults.spec import (
     SlowLink,
 )
 from ..network.latency import Constant, Exponential, Mixture, Uniform
-from ..trial import Trial
-from ..trial.mutation import find_mutant, load_family
-from ..trial.params import build_configs
-from ..trial.timing import accepted
 from ..workload.loads import served_mixes
+from . import Trial
+from .mutation import find_mutant, load_family
+from .params import build_configs
+from .timing import accepted
 
 NONE = "none"
 """On the command line, for a trial without extremes."""

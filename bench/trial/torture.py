@@ -20,12 +20,12 @@ from ..faults.nemesis import GENERAL
 from ..faults.spec import AnyFault, Byzantine, ClockJump, Nemesis
 from ..network.latency import Constant, Exponential, Latency, Lognormal, Mixture
 from ..network.spec import Network
-from ..trial import ServiceTimes, Trial
-from ..trial.clockbound import assumed_error_s
-from ..trial.mutation import find_mutant, load_family
-from ..trial.params import build_configs
 from ..workload.spec import PRESETS, Workload
+from . import ServiceTimes, Trial
+from .clockbound import assumed_error_s
 from .extremes import drawn, with_extremes, without
+from .mutation import find_mutant, load_family
+from .params import build_configs
 
 MS = 1_000_000
 DURATION = 4000 * MS
