@@ -17,7 +17,7 @@ from .bundle import families, local, systems
 from .bundle.contents import collect
 from .errors import HarnessError, UsageError
 from .faults.lying import check_lie
-from .faults.notation import check_runtime, exact_duration, format_fault, validate_target
+from .faults.notation import check_runtime, format_fault, validate_target
 from .faults.spec import Action, AnyFault, Membership, RollingRestart
 from .faults.targets import aims_at_a_role, zones_of
 from .literal import one_line
@@ -36,6 +36,7 @@ from .trial.params import build_configs
 from .trial.programs import is_program, server_names
 from .trial.record import RunRecord
 from .trial.timing import timing_of
+from .units import exact_duration
 from .waiting import too_few_machines
 
 if TYPE_CHECKING:

@@ -97,18 +97,48 @@ def check_seconds(name: str, text: str, usual_s: float) -> None:
     bare = [part for part in parts if re.fullmatch(r"\d+(?:\.\d*)?", part)]
     if bare and usual_s > 0 and min(map(float, bare)) >= max(10.0, MUCH * usual_s):
         each = ("..".join(f"{part}{unit}" if part in bare else part for part in parts) for unit in ("s", "ms"))
-        usual = format_duration(usual_s * 1e9)
+        usual = rounded_duration(usual_s)
         raise UnitMissing(f"{name} {text}: {' or '.join(each)}? Write the unit; a typical value is {usual}")
 
 
-def format_duration(ns: float) -> str:
-    """The shortest usual form: ``1.5ms``, ``300us``, ``2s``; :func:`parse_duration` reads it back."""
-    if ns == 0:
-        return "0s"
+def exact_duration(ns: int) -> str:
+    """Whole ns in the largest unit that fits, without rounding: ``1.234567s``; :func:`parse_duration` reads it back."""
+    sign, size = ("-", -ns) if ns < 0 else ("", ns)
     for unit in ("s", "ms", "us"):
-        if abs(ns) >= NS_PER[unit]:
-            return f"{ns / NS_PER[unit]:.6g}{unit}"
-    return f"{ns:.6g}ns"
+        if size >= NS_PER[unit]:
+            if type(size) is int and size < 2**50:  # a float holds it closely enough to be read back
+                whole, rest = divmod(size, NS_PER[unit])
+                return f"{sign}{whole}{('.' + str(NS_PER[unit] + rest)[1:]).rstrip('.0')}{unit}"
+            text = f"{(Decimal(size) / NS_PER[unit]).normalize():f}{unit}"
+            if parse_duration(text) == size:
+                return sign + text
+    return f"{sign}{size}ns" if size else "0s"
+
+
+def unit_for(length_s: float, *, long: bool = False) -> tuple[str, float]:
+    """The unit in which a duration is printed, and its seconds. Only ``long`` allows units above seconds."""
+    longer = (("days", 86_400, 2 * 86_400), ("h", 3600, 3600), ("min", 60, 120)) if long else ()
+    units = (*longer, ("s", 1, 1), ("ms", 1e-3, 1e-3), ("us", 1e-6, 1e-6))
+    fitting = ((unit, size) for unit, size, least in units if abs(length_s) >= least)
+    return next(fitting, ("ns", 1e-9) if length_s else ("s", 1))
+
+
+def rounded_duration(length_s: float, digits: int = 3, *, gap: str = "", long: bool = False) -> str:
+    """Seconds with so many significant digits, and ``gap`` before the unit of :func:`unit_for`.
+
+    >>> rounded_duration(0.0012345), rounded_duration(0.9996), rounded_duration(3582, gap=" ", long=True)
+    ('1.23ms', '1s', '59.7 min')
+    """
+    unit, size = unit_for(length_s if long and length_s > 100 else float(f"{length_s:.{digits}g}"), long=long)
+    number = length_s / size
+    if long and 999 < number < 1e9:
+        return f"{number:,.0f}{gap}{unit}"
+    return f"{float(f'{number:.{digits}g}'):.{max(digits, 6)}g}{gap}{unit}"
+
+
+def length_text(length_s: float) -> str:
+    """A length of time in a sentence: ``18.4 ms``, ``59.7 min``, ``20,151 days``."""
+    return rounded_duration(length_s, gap=" ", long=True)
 
 
 def listed(words: Sequence[str]) -> str:

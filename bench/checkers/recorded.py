@@ -17,7 +17,7 @@ from ..history.packed import Packed
 from ..history.readers import Recorded
 from ..history.readers.extras import is_marked
 from ..history.readers.micro import are_micro_operations
-from ..units import format_duration
+from ..units import rounded_duration
 from .examined import micro_operations, undecided_if_unread
 from .guessing import model_of
 from .judging import judge
@@ -148,7 +148,7 @@ def _in_known_unit(
         return _unknown(verdicts, f"{words}: give --time-unit")
     for name, seconds in timed.items():
         if span is not None and span < seconds * 1e9:
-            words = f"the whole history lasts {format_duration(span)}, less than {flag(name)} {seconds:g}"
+            words = f"the whole history lasts {rounded_duration(span / 1e9, 6)}, less than {flag(name)} {seconds:g}"
             notes.append(f"{words}; if its times are in another unit, give --time-unit")
     return verdicts
 

@@ -12,7 +12,6 @@ from protocols.family import Family
 from protocols.parameters import PER_TRIAL
 
 from ..errors import UsageError, unknown_name
-from ..faults.notation import exact_duration
 from ..faults.placeholders import FAULT
 from ..network.measured import file_of
 from ..results.grid import UNUSED, listed
@@ -25,7 +24,7 @@ from ..trial.leader_region import can_place_leader
 from ..trial.mutation import load_family
 from ..trial.params import Parameter, check_units, client_names, describe, format_value, parse_param, seed_names
 from ..trial.programs import is_program
-from ..units import seconds
+from ..units import exact_duration, seconds
 from . import programs, variants
 from .alike import cell_trial
 from .build import DURATION_WITH_FAULTS, NO_NEMESIS, RunOptions, duration_of

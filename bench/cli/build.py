@@ -15,7 +15,6 @@ from protocols.family import Family
 from .. import plugins
 from ..errors import UsageError, unknown_name
 from ..faults.nemesis import check_kinds
-from ..faults.notation import exact_duration
 from ..faults.presets import schedule
 from ..faults.repeats import parse_faults
 from ..faults.spec import AnyFault, Nemesis
@@ -36,7 +35,7 @@ from ..trial.mutation import find_mutant, load_family
 from ..trial.params import build_configs, check_units, parse_params
 from ..trial.programs import is_program, server_names
 from ..trial.torture import torture
-from ..units import NS_PER, check_seconds, format_duration, parse_duration
+from ..units import NS_PER, check_seconds, exact_duration, parse_duration, rounded_duration
 from ..workload.loads import REGISTER, check_preload, kind_of, other_mixes, served, with_functions
 from ..workload.maelstrom import LIN_KV
 from ..workload.shares import mix_of_writes, with_conflicts
@@ -519,8 +518,8 @@ def _check_reach(trial: Trial, family: Family, params: dict[str, Any]) -> None:
     raised = any(each.given and each.counted for each in durations(trial, family, params))
     if 0 < trial.liveness <= trip and not (raised and trial.derives_liveness):
         raise UsageError(
-            f"round trips take {format_duration(trip)}, and clients have to be served within --liveness "
-            f"({format_duration(trial.liveness)}): did you mean ms, not s? Otherwise raise --liveness"
+            f"round trips take {rounded_duration(trip / 1e9)}, and clients have to be served within --liveness "
+            f"({exact_duration(trial.liveness)}): did you mean ms, not s? Otherwise raise --liveness"
         )
 
 

@@ -10,7 +10,7 @@ from typing import Any
 import msgspec
 
 from ..bundle import families
-from ..faults.notation import exact_duration, format_latency
+from ..faults.notation import format_latency
 from ..faults.repeats import format_faults
 from ..faults.spec import Nemesis
 from ..network.latency import Constant
@@ -25,7 +25,7 @@ from ..trial.params import format_value
 from ..trial.programs import is_program
 from ..trial.timing import timing_of
 from ..trial.torture import torture
-from ..units import seconds
+from ..units import exact_duration, seconds
 from ..workload.loads import REGISTER, other_mixes
 from ..workload.maelstrom import PREFIX
 from ..workload.spec import SKEWED, YCSB, Workload

@@ -31,7 +31,7 @@ from ..trial.programs import is_program
 from ..trial.record import RunRecord
 from ..trial.remedies import notes
 from ..trial.zones import zones_across_regions
-from ..units import format_duration, plural
+from ..units import exact_duration, plural
 from ..workload.loads import kind_of
 from . import Interrupted, programs
 from .build import RunOptions
@@ -79,7 +79,7 @@ def doubts(trial: Trial) -> Iterator[str]:
         if name.endswith("_s") and not is_program(trial.protocol) and numbers and min(numbers) * 1e9 > trial.duration:
             given = "..".join(f"{each:g}" for each in numbers)
             yield (
-                f"{name}={given} is in seconds and longer than the trial ({format_duration(trial.duration)}); "
+                f"{name}={given} is in seconds and longer than the trial ({exact_duration(trial.duration)}); "
                 f"milliseconds are written {given.replace('..', 'ms..')}ms"
             )
 

@@ -13,7 +13,6 @@ from rich.text import Text
 from ..assessment.bias import doubts
 from ..checkers import harm
 from ..console import Console
-from ..faults.notation import exact_duration
 from ..faults.spec import LOAD_CHANGES, FaultRecord
 from ..metrics.catalog import METRICS, OUTAGE, OVERALL_LATENCIES
 from ..metrics.fault_end import after_fault_text
@@ -40,7 +39,7 @@ from ..trial.mutation import brought, load_family
 from ..trial.programs import UNSENT, is_program, subject
 from ..trial.promises import LIVENESS, caveat
 from ..trial.remedies import notes, round_trips
-from ..units import NS_PER, format_duration, listed, nanoseconds, plural
+from ..units import exact_duration, listed, nanoseconds, plural, rounded_duration
 from ..workload.maelstrom import IDLE, LIN_KV, PREFIX
 from .command import param_options
 
@@ -68,7 +67,7 @@ def console(*, to_stderr: bool = False) -> Console:
 
 def duration(s: float | None) -> str:
     """Seconds for people, with three figures; a dash for nothing."""
-    return "-" if s is None else format_duration(float(f"{s * NS_PER['s']:.3g}"))
+    return "-" if s is None else rounded_duration(s)
 
 
 def number(value: float) -> str:

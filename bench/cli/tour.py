@@ -9,9 +9,9 @@ from typing import TYPE_CHECKING, Any
 from protocols.family import Family
 
 from ..errors import UsageError
-from ..faults.notation import exact_duration
 from ..faults.tour import Tour
 from ..trial.params import build_configs, parse_params
+from ..units import exact_duration
 from ..workload.loads import REGISTER
 
 if TYPE_CHECKING:

@@ -8,13 +8,13 @@ from typing import Any, get_args
 
 import msgspec
 
-from ..faults.notation import exact_duration, format_fault, format_latency
+from ..faults.notation import format_fault, format_latency
 from ..faults.spec import StoredFault
 from ..network.latency import Latency
 from ..results.grid import axis_title, listed, show
 from ..results.hosts import nodes_per_process
 from ..trial import Result
-from ..units import plural
+from ..units import exact_duration, plural
 from .hosts import hosts_differ, hosts_text
 from .sides import Side
 

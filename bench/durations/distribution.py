@@ -27,8 +27,8 @@ from ..network.latency import (
     sampler,
 )
 from ..network.quantities import DAY, Numbers
-from ..units import UnitMissing, nanoseconds
-from .measured import Durations, Kind, length_text
+from ..units import UnitMissing, length_text, nanoseconds
+from .measured import Durations, Kind
 from .reading import names_file, read_durations
 from .written import parse
 

@@ -19,7 +19,8 @@ from ..errors import UsageError
 from ..network.aggregates import Aggregate, aggregate_of
 from ..network.quantities import words
 from ..network.tables import Table
-from .measured import Kind, length_text
+from ..units import length_text
+from .measured import Kind
 
 LEAST_ROWS = 5
 """Fewer rows may rise, or be evenly spaced, by chance."""

@@ -12,7 +12,7 @@ from itertools import accumulate, chain, islice, repeat
 from typing import Literal
 
 from ..network.quantities import DAY
-from ..units import plural
+from ..units import length_text, plural
 
 Kind = Literal["pause", "stall", "sync", "job"]
 """What a setting asks for. It decides between the columns or metrics of a file, and what is too long to be true."""
@@ -109,14 +109,6 @@ class Durations:
             what = f"the longest {self.noun} of each of {plural(self.count, 'interval')}"
         facts = f"{what} {over}, median {bound}{length_text(self.median)}, longest {longest}"
         return f"{facts} ({'; '.join((self.source, *self.notes))})"
-
-
-def length_text(seconds: float) -> str:
-    """``18.4 ms``, ``6.2 s``, ``59.7 min``, ``20,151 days``."""
-    units = (("days", DAY, 2 * DAY), ("h", 3600, 3600), ("min", 60, 120), ("s", 1, 1), ("ms", 1e-3, 1e-3))
-    unit, size = next(((unit, size) for unit, size, least in units if seconds >= least), ("us", 1e-6))
-    number = seconds / size
-    return f"{number:,.0f} {unit}" if 999 < number < 1e9 else f"{number:.3g} {unit}"
 
 
 def covered(times: Sequence[float]) -> float:

@@ -9,8 +9,8 @@ from pathlib import Path
 
 from ..errors import UsageError
 from ..network.tables import opened
+from ..units import length_text
 from .distribution import seconds_in
-from .measured import length_text
 from .reading import names_file
 
 FORMS = (

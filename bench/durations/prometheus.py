@@ -25,7 +25,8 @@ from typing import NamedTuple
 from ..errors import UsageError, unknown_name
 from ..files.text import refuse
 from ..network.quantities import unit_of
-from .measured import Durations, Kind, length_text
+from ..units import length_text
+from .measured import Durations, Kind
 
 _SAMPLE = re.compile(r'([a-zA-Z_:][\w:.]*)\s*(?:\{((?:[^"}]|"(?:[^"\\]|\\.)*")*)\}\s*|\s)(\S+)(?:\s+(\d[\d.e+]*))?')
 _LABEL = re.compile(r'(?<![\w.])([\w.]+)\s*=\s*"((?:[^"\\]|\\.)*)"')

@@ -16,6 +16,7 @@ from ..network.mtr import last_hops
 from ..network.once import once_per_file
 from ..network.quantities import DAY, Numbers
 from ..network.tables import NoMeasurement, opened, printed, unquoted
+from ..units import length_text
 from .columns import read_table
 from .etcd import is_etcd_log, no_slow_syncs, read_slow_syncs
 from .exports import hidden, instead
@@ -23,7 +24,7 @@ from .fio import read_fio
 from .gctrace import read_gctrace
 from .hdr import is_hdr_log, read_hdr_log
 from .jvm import read_jvm
-from .measured import Durations, Kind, length_text, of_processes
+from .measured import Durations, Kind, of_processes
 from .prometheus import is_scrape, read_scrape
 from .queries import as_scrapes
 from .written import parse, read_list

@@ -17,7 +17,7 @@ from ..results.result import SweepResult
 from ..summary.cells import Group, conditions_of, groups_of, leading
 from ..trial import Result, Trial
 from ..trial.programs import is_program
-from ..units import format_duration, listed, plural
+from ..units import exact_duration, listed, plural
 from .elections import Election
 from .following import Followed, as_simulated, follow
 from .found import Explanation, HeldUp, LinkLoad, Split
@@ -168,7 +168,7 @@ def _sources(cells: Sequence[_Cell]) -> Iterator[str]:
         spec = live[0].group.trials[0].spec
         yield (
             "The trials were live, so the same cells were simulated for the split, and the measured mean stands beside "
-            f"it. A simulated sync takes {format_duration(spec.service.fsync)}, and only injected delays count."
+            f"it. A simulated sync takes {exact_duration(spec.service.fsync)}, and only injected delays count."
         )
     if changed := [cell.group.name for cell in simulated if cell.group.runtime == "sim" and cell.measured]:
         yield (
@@ -200,7 +200,7 @@ def _about(cell: _Cell) -> Iterator[str]:
     if found := cell.elections:
         least, most = min(map(_rounds, found)), max(map(_rounds, found))
         rounds = f"{least} to " * (least < most) + plural(most, "election round")
-        length = format_duration(round(fmean(each.won.at - each.start for each in found), -6))
+        length = exact_duration(int(round(fmean(each.won.at - each.start for each in found), -6)))
         yield f"With {name}, replacing a leader took {length}{' on average' * (len(found) > 1)}, and {rounds}."
 
 

@@ -14,6 +14,7 @@ from typing import Any
 from msgspec import UNSET
 
 from ..errors import UsageError, unknown_name
+from ..units import exact_duration
 from .daemons import DAEMONS
 from .spec import (
     OWN_RATE,
@@ -71,7 +72,6 @@ from .values import (
     TIME,
     WORD,
     Value,
-    exact_duration,
     format_latency,
     format_links,
     parse_links,

@@ -7,10 +7,9 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Any
 
 from ..errors import UsageError, unknown_name
-from ..units import NS_PER, nanoseconds, parse_duration, seconds
+from ..units import NS_PER, exact_duration, nanoseconds, parse_duration, seconds
 from .notation import FORMS
 from .targets import SHAPES
-from .values import exact_duration
 
 FAULT, NONE = "fault", "none"
 """The axis whose values are whole faults, and its value for a trial without one."""

@@ -13,7 +13,8 @@ from dataclasses import dataclass
 from protocols.family import Family
 
 from ..errors import UsageError, unknown_name
-from .notation import exact_duration, parse_fault
+from ..units import exact_duration
+from .notation import parse_fault
 from .spec import AnyFault, Byzantine
 
 GRAIN = 1_000_000

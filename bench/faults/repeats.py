@@ -10,7 +10,8 @@ from collections.abc import Iterable, Sequence
 import msgspec
 
 from .. import limits
-from .notation import exact_duration, format_fault, parse_repeated
+from ..units import exact_duration
+from .notation import format_fault, parse_repeated
 from .spec import AnyFault, length_of
 
 FOLDED = 3

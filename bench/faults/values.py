@@ -5,7 +5,6 @@ from __future__ import annotations
 import math
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
-from decimal import Decimal
 from typing import Any
 
 from ..errors import UsageError
@@ -21,21 +20,7 @@ from ..network.latency import (
     Uniform,
     parse_latency,
 )
-from ..units import NS_PER, parse_duration, parse_share
-
-
-def exact_duration(ns: int) -> str:
-    """Whole ns in the largest unit that fits, without rounding: ``1.234567s``; :func:`parse_duration` reads it back."""
-    sign, size = ("-", -ns) if ns < 0 else ("", ns)
-    for unit in ("s", "ms", "us"):
-        if size >= NS_PER[unit]:
-            if type(size) is int and size < 2**50:  # a float holds it closely enough to be read back
-                whole, rest = divmod(size, NS_PER[unit])
-                return f"{sign}{whole}{('.' + str(NS_PER[unit] + rest)[1:]).rstrip('.0')}{unit}"
-            text = f"{(Decimal(size) / NS_PER[unit]).normalize():f}{unit}"
-            if parse_duration(text) == size:
-                return sign + text
-    return f"{sign}{size}ns" if size else "0s"
+from ..units import exact_duration, parse_duration, parse_share
 
 
 def _duration(text: str) -> int:

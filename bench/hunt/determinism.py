@@ -19,7 +19,7 @@ from ..run import prepare
 from ..runtime.sim.run import simulate
 from ..trial import Trial
 from ..trial.record import TraceEvent
-from ..units import format_duration
+from ..units import exact_duration
 
 CAUSES = (
     "Use ctx.rng and ctx.monotonic() instead of random and time, iterate sets with sorted(), "
@@ -76,7 +76,7 @@ def _told(step: TraceEvent | None) -> str:
         return "the end of the run"
     peer = f" {'to' if step.kind == 'send' else 'from'} {step.peer}" if step.peer else ""
     detail = f"({step.detail})" if step.detail else ""
-    return f"'{step.node} {step.kind} {step.what}{detail}{peer}' {format_duration(step.at)} after boot"
+    return f"'{step.node} {step.kind} {step.what}{detail}{peer}' {exact_duration(step.at)} after boot"
 
 
 if __name__ == "__main__":

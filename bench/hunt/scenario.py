@@ -27,7 +27,7 @@ from ..plugins import protocol_of
 from ..trial import Trial
 from ..trial.mutation import load_family
 from ..trial.params import format_value, parse_params
-from ..units import parse_duration
+from ..units import exact_duration, parse_duration
 from ..workload.script import format_call, parse_call
 from .explore.notation import format_step, parse_steps
 
@@ -197,7 +197,6 @@ def _builtins(value: Any) -> Any:
 
 
 def _exact(ns: int) -> str:
-    from ..faults.notation import exact_duration
 
     return exact_duration(ns)
 

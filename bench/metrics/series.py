@@ -8,9 +8,10 @@ from dataclasses import dataclass
 from msgspec.structs import replace
 
 from ..faults.load import ramps_in_full
-from ..faults.notation import exact_duration, format_fault
+from ..faults.notation import format_fault
 from ..faults.spec import LOAD_CHANGES, FaultRecord, Ramp, length_of
 from ..trial import Trial
+from ..units import exact_duration
 from .periods import Period
 
 DRAWN = "random faults"

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator, Mapping
 import msgspec
 import numpy as np
 
-from ..units import format_duration
+from ..units import rounded_duration
 
 SERVERS, CLIENTS = "servers", "clients"
 GROUPS = {SERVERS: "between servers", CLIENTS: "to and from clients"}
@@ -107,7 +107,7 @@ def delay_warnings(delays: Mapping[str, LinkDelay], *, fifo: bool) -> Iterator[s
         for name, (factor, needed) in FAR.items():
             pair = getattr(delay, f"{name}_s"), getattr(delay, f"stated_{name}_s")
             if delay.messages >= needed and max(pair) > factor * min(pair):
-                got, stated = (format_duration(float(f"{each * 1e9:.2g}")) for each in pair)
+                got, stated = (rounded_duration(each, 2) for each in pair)
                 yield (
                     f"the one-way delay {GROUPS[group]} was not the stated one: its {name} was {got} instead of "
                     f"{stated}, because {reason}"

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from ..units import format_duration, plural
+from ..units import plural, rounded_duration
 from .latency import Empirical
 from .round_trips import MATCHED, of_two, percentiles
 from .spread import MEAN, MEDIAN, Statistic
@@ -40,7 +40,7 @@ def fit_notes(links: Mapping[str, tuple[Known, Empirical]], *, directed: bool = 
         return max(abs(injected[each] - known[each]) / max(1, known[each]) for each in _NAMES if each in known)
 
     def text(ns: float) -> str:
-        return format_duration(float(f"{ns / (1 + directed):.3g}"))
+        return rounded_duration(ns / (1 + directed) / 1e9)
 
     worst = max(both, key=error)
     known, injected = both[worst]

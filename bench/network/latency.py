@@ -13,7 +13,7 @@ import msgspec
 
 from ..errors import UsageError, unknown_name
 from ..limits import check_nesting
-from ..units import UnitMissing, format_duration, parse_duration
+from ..units import UnitMissing, parse_duration, rounded_duration, seconds
 
 Sampler = Callable[[], int]
 
@@ -24,7 +24,7 @@ class Constant(msgspec.Struct, frozen=True, tag="constant"):
     delay: int
 
     def __str__(self) -> str:
-        return format_duration(self.delay)
+        return _time(self.delay)
 
 
 class Uniform(msgspec.Struct, frozen=True, tag="uniform"):
@@ -34,7 +34,7 @@ class Uniform(msgspec.Struct, frozen=True, tag="uniform"):
     high: int
 
     def __str__(self) -> str:
-        return f"uniform({format_duration(self.low)}, {format_duration(self.high)})"
+        return f"uniform({_time(self.low)}, {_time(self.high)})"
 
 
 class Normal(msgspec.Struct, frozen=True, tag="normal"):
@@ -44,7 +44,7 @@ class Normal(msgspec.Struct, frozen=True, tag="normal"):
     sigma: int
 
     def __str__(self) -> str:
-        return f"normal({format_duration(self.mean)}, {format_duration(self.sigma)})"
+        return f"normal({_time(self.mean)}, {_time(self.sigma)})"
 
 
 class Lognormal(msgspec.Struct, frozen=True, tag="lognormal"):
@@ -54,7 +54,7 @@ class Lognormal(msgspec.Struct, frozen=True, tag="lognormal"):
     sigma: float
 
     def __str__(self) -> str:
-        return f"lognormal({format_duration(self.median)}, {self.sigma:g})"
+        return f"lognormal({_time(self.median)}, {self.sigma:g})"
 
 
 class Exponential(msgspec.Struct, frozen=True, tag="exponential"):
@@ -63,7 +63,7 @@ class Exponential(msgspec.Struct, frozen=True, tag="exponential"):
     mean: int
 
     def __str__(self) -> str:
-        return f"exponential({format_duration(self.mean)})"
+        return f"exponential({_time(self.mean)})"
 
 
 class Pareto(msgspec.Struct, frozen=True, tag="pareto"):
@@ -73,7 +73,7 @@ class Pareto(msgspec.Struct, frozen=True, tag="pareto"):
     alpha: float
 
     def __str__(self) -> str:
-        return f"pareto({format_duration(self.minimum)}, {self.alpha:g})"
+        return f"pareto({_time(self.minimum)}, {self.alpha:g})"
 
 
 class Trace(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -264,3 +264,8 @@ def _build(name: str, arguments: list[str]) -> Latency:
     if not math.isfinite(number) or number < 0 or (name == "pareto" and number == 0):
         raise UsageError(f"{arguments[1]} is out of range")
     return Lognormal(first, number) if name == "lognormal" else Pareto(first, number)
+
+
+def _time(ns: float) -> str:
+    """Fitted delays have more digits than are worth printing."""
+    return rounded_duration(seconds(ns), 6)

@@ -9,7 +9,7 @@ from random import Random
 
 from msgspec import UNSET
 
-from ..units import format_duration, plural
+from ..units import plural, rounded_duration
 from .latency import Empirical, Latency, Trace, sampler
 from .presets import NETWORKS
 from .spec import Network, Regions
@@ -133,7 +133,7 @@ def _range(values: Sequence[int]) -> str:
 
 def _short(ns: int) -> str:
     """To three digits."""
-    return format_duration(float(f"{ns:.3g}"))
+    return rounded_duration(ns / 1e9)
 
 
 def _share(part: float) -> str:

@@ -15,7 +15,7 @@ from typing import NamedTuple
 
 from ..errors import UsageError, unknown_name
 from ..files.cells import MOST_TITLES
-from ..units import format_duration, listed, plural
+from ..units import listed, plural, rounded_duration
 from .aggregates import aggregate_in, aggregate_of_pings
 from .batches import Batch, pooled, totals_in
 from .columns import batches_in, host_columns
@@ -198,7 +198,7 @@ def gap_in(pings: Sequence[Ping]) -> list[str]:
             times
         ):
             longest = max(longest, gap)
-    length = format_duration(float(f"{longest * 1e9:.3g}"))
+    length = rounded_duration(longest)
     return [f"For up to {length} the log has no ping of a link. That is not taken as an outage."] * bool(longest)
 
 

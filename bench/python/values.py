@@ -10,7 +10,7 @@ from typing import Any
 from .. import limits
 from ..errors import UsageError
 from ..hidden import hide, hide_parameter
-from ..units import format_duration
+from ..units import rounded_duration
 
 _TIMES = ("duration", "warmup", "liveness", "nemesis_interval", "nemesis_length", "clock_offset")
 _NUMBERS = ("value_bytes", "bandwidth", "write_share", "conflict_share", "insert_share")
@@ -83,7 +83,7 @@ def typed_axes(grid: Mapping[str, Any]) -> dict[str, str]:
         if not values:
             raise UsageError(f"the axis {name} of the grid has no values")
         if name in ("latency", "client_latency"):  # numbers are seconds, as in make_trial
-            values = tuple(format_duration(float(each) * 1e9) if isinstance(each, Real) else each for each in values)
+            values = tuple(rounded_duration(float(each), 6) if isinstance(each, Real) else each for each in values)
         if name == "fault":
             values = tuple("none" if each is None else each for each in values)
             if not all(isinstance(each, str) for each in values):

@@ -17,6 +17,7 @@ import click
 from ..atomic import write_file
 from ..errors import UsageError, unknown_name
 from ..literal import from_cell, markdown_row
+from ..units import unit_for
 
 MARKER = "[[[cog"
 INCLUDES = (
@@ -266,7 +267,6 @@ def _text(value: Any) -> str:
 def _shown(column: str, text: str) -> str:
     """A duration with its unit, and a metric to three digits. Counts and other values of axes stay as they are."""
     from ..metrics.catalog import metric_of
-    from ..units import NS_PER
 
     metric = re.sub(r"_(median|mean|low|high)$", "", column)
     try:
@@ -275,8 +275,8 @@ def _shown(column: str, text: str) -> str:
         return text
     unit = ""
     if metric_of(metric).unit == "s":
-        unit = next((each for each in ("s", "ms") if abs(value) * 1e9 >= NS_PER[each] or not value), "us")
-        value *= 1e9 / NS_PER[unit]
+        unit, size = unit_for(value)
+        value /= size
     if metric != column:
         value = float(f"{value:.3g}")
     return f"{value:,.10g} {unit}".rstrip()

@@ -10,7 +10,7 @@ from typing import Any, Literal
 import msgspec
 
 from .. import display
-from ..durations.measured import length_text
+from ..units import length_text
 from .table import Cell, Column, Table
 from .terminal import as_text
 

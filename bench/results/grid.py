@@ -22,7 +22,7 @@ from ..runtime.calibration import Calibration
 from ..trial import Trial
 from ..trial.params import largest
 from ..trial.presets import axis_preset
-from ..units import NS_PER, check_seconds, format_duration, parse_duration, seconds
+from ..units import check_seconds, parse_duration, rounded_duration, seconds, unit_for
 from ..units import listed as listed
 from .ranges import generated
 
@@ -304,9 +304,9 @@ def show(name: str, value: Any) -> str:
     """A value for people: durations (axes ending in ``_s``) with their unit, ranges as ``50-100 ms`` in one unit."""
     if isinstance(value, (tuple, list)):
         if name.endswith("_s") and len(value) == 2:
-            low, high = (v * 1e9 for v in value)
-            unit = next((u for u in ("s", "ms", "us") if low >= NS_PER[u]), "ns")
-            return f"{low / NS_PER[unit]:.6g}-{high / NS_PER[unit]:.6g} {unit}"
+            low, high = value
+            unit, size = unit_for(low or high)
+            return f"{low / size:.6g}-{high / size:.6g} {unit}"
         return "-".join(show(name, v) for v in value)
     if in_seconds(name) and isinstance(value, (int, float)):
         return spaced(value)
@@ -317,7 +317,7 @@ def show(name: str, value: Any) -> str:
 
 def spaced(value_s: float) -> str:
     """Seconds in the usual unit: ``20 ms``."""
-    return re.sub(r"(?<=[0-9])(?=[a-z])", " ", format_duration(value_s * 1e9))
+    return rounded_duration(value_s, 6, gap=" ")
 
 
 def describe(point: Mapping[str, Any]) -> str:

@@ -10,13 +10,13 @@ import msgspec
 import xxhash
 
 from ..errors import UsageError
-from ..faults.notation import exact_duration, format_fault, format_latency
+from ..faults.notation import format_fault, format_latency
 from ..network.latency import Empirical
 from ..network.placement import in_turn, placed, region_lists
 from ..trial import Trial
 from ..trial.mutation import load_family
 from ..trial.params import build_configs
-from ..units import parse_duration, seconds
+from ..units import exact_duration, parse_duration, seconds
 from .grid import UNUSED, frozen
 
 SETTINGS = ("protocol", "mutant", "nodes", "leader_region", "server_regions")

@@ -13,7 +13,7 @@ from ..errors import UsageError
 from ..plugins import protocol_names
 from ..provenance import ROOT
 from ..results.grid import in_seconds, listed, resolve
-from ..units import format_duration, parse_duration, seconds
+from ..units import parse_duration, rounded_duration, seconds
 
 if TYPE_CHECKING:
     from .api import Sweep
@@ -48,7 +48,7 @@ def _typed(name: str, value: Any) -> str:
         return str(value).lower()
     if not isinstance(value, float):
         return str(value)
-    if in_seconds(name) and 0 < value < 1e9 and seconds(parse_duration(text := format_duration(value * 1e9))) == value:
+    if in_seconds(name) and 0 < value < 1e9 and seconds(parse_duration(text := rounded_duration(value, 6))) == value:
         return text
     return repr(value).removesuffix(".0")
 

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from protocols.family import Family
 
 from ..network.telling import usual_round_trip
-from ..units import format_duration, nanoseconds
+from ..units import exact_duration, nanoseconds, rounded_duration
 from . import LIVENESS, Trial
 from .durations import durations, round_trip_s
 from .params import own_names
@@ -22,7 +22,7 @@ def notes(trial: Trial, family: Family) -> Iterator[str]:
     timing = timing_of(trial, family)
     options = [_option(name, seconds) for name, seconds in timing.timeouts.items()]
     if timing.liveness != trial.liveness:
-        options.append(f"--liveness {format_duration(timing.liveness)}")
+        options.append(f"--liveness {exact_duration(timing.liveness)}")
     if options:
         yield f"the defaults are too short for these parameters, latency and load, so the run uses {' '.join(options)}"
 
@@ -30,9 +30,9 @@ def notes(trial: Trial, family: Family) -> Iterator[str]:
 def round_trips(measured: int, trials: Iterable[Trial]) -> str:
     """The ``measured`` round trip between hosts and the injected one of these trials, as a part of a sentence."""
     trips = [usual_round_trip(trial.network) for trial in trials]
-    ends = dict.fromkeys(format_duration(float(f"{each:.3g}")) for each in (min(trips), max(trips)))
+    ends = dict.fromkeys(rounded_duration(each / 1e9) for each in (min(trips), max(trips)))
     injected = " to ".join(ends) if any(trips) else "none"
-    return f"{format_duration(measured)} measured between hosts and {injected} injected; timeouts count both"
+    return f"{rounded_duration(measured / 1e9)} measured between hosts and {injected} injected; timeouts count both"
 
 
 def remedy(trial: Trial, family: Family) -> str:
@@ -61,9 +61,9 @@ def remedy(trial: Trial, family: Family) -> str:
         remedied = replace(trial, params=own_names(family, trial.params) | values)
         enough = max(LIVENESS, timing_of(remedied, family).needed)
         if trial.liveness < max(LIVENESS, timing.needed):
-            blamed.append(f"--liveness {format_duration(trial.liveness)}")
+            blamed.append(f"--liveness {exact_duration(trial.liveness)}")
         if trial.liveness < enough:
-            options.append(f"--liveness {format_duration(enough)}")
+            options.append(f"--liveness {exact_duration(enough)}")
     if not blamed:
         return f"; with --loss {trial.network.loss:g}, a longer --liveness may be needed" if trial.network.loss else ""
     verb = "is" if len(blamed) == 1 else "are"
@@ -71,7 +71,7 @@ def remedy(trial: Trial, family: Family) -> str:
 
 
 def _written(value: Any) -> str:
-    return "..".join(map(_written, value)) if isinstance(value, tuple | list) else format_duration(nanoseconds(value))
+    return "..".join(map(_written, value)) if isinstance(value, tuple | list) else exact_duration(nanoseconds(value))
 
 
 def _option(name: str, value: Any) -> str:

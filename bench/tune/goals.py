@@ -16,7 +16,7 @@ from ..stats.rare import Lengths, longer
 from ..summary import goals
 from ..summary.goals import PERIODS, SHARE, Bound, Goal, share_text
 from ..summary.metrics import short_names
-from ..units import format_duration
+from ..units import rounded_duration
 from . import metrics
 from .searched import searched_in
 from .study import Constraint, Objective, Rate, Searched, Study
@@ -142,7 +142,7 @@ def weaker(bound: Bound) -> Bound:
         limit = min(1.0, bound.limit * 10) or 0.001
         return Bound.of(bound.key, limit, share_text(limit), SHARE)
     limit = bound.limit / WIDER if bound.more else bound.limit * WIDER or 1.0
-    text = format_duration(round(limit, 3) * 1e9) if bound.unit == "s" else number_text(limit).removesuffix(".00")
+    text = rounded_duration(round(limit, 3), 6) if bound.unit == "s" else number_text(limit).removesuffix(".00")
     return Bound.of(bound.key, limit, text, bound.unit, bound.more)
 
 

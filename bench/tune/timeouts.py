@@ -6,8 +6,8 @@ import math
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
-from ..durations.measured import length_text
 from ..theory.elections import Timers
+from ..units import length_text
 
 ROUND_MS = (100, 150, 200, 250, 300, 400, 500, 750, 1000, 1500, 2000, 2500, 3000, 4000, 5000, 6000, 8000, 10_000,
             15_000, 20_000, 30_000, 40_000, 50_000)  # fmt: skip

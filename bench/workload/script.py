@@ -7,9 +7,8 @@ import re
 import msgspec
 
 from ..errors import UsageError
-from ..faults.notation import exact_duration
 from ..limits import check_nesting
-from ..units import parse_duration
+from ..units import exact_duration, parse_duration
 from .spec import FUNCTIONS, Call
 
 FORM = (

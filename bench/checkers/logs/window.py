@@ -13,7 +13,7 @@ from typing import NamedTuple
 
 from protocols.events import Applied
 
-from ...units import format_duration, parse_duration
+from ...units import exact_duration, parse_duration, rounded_duration
 from .properties import Violation
 
 NAME = "once-within-window"
@@ -60,8 +60,8 @@ def duplicates(
             apart = round((each.at - began) * (1 + DRIFT))
         if apart < window:
             words = (
-                f"request {name} took effect twice within {format_duration(max(apart, 0))}, "
-                f"although duplicates are detected for {format_duration(window)}"
+                f"request {name} took effect twice within {rounded_duration(max(apart, 0) / 1e9, 6)}, "
+                f"although duplicates are detected for {exact_duration(window)}"
             )
             return [Violation(NAME, "duplicated", words, (before.row, each.row))]
     return []

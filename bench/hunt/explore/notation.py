@@ -31,8 +31,7 @@ from protocols.node import AddServer, Drain, RemoveServer
 from protocols.requests import Cas, Read, Write
 
 from ...errors import UsageError, unknown_name
-from ...faults.notation import exact_duration
-from ...units import parse_duration
+from ...units import exact_duration, parse_duration
 from .steps import KINDS, TICK, Step
 
 _ADMIN: dict[str, type] = {kind.__name__: kind for kind in (AddServer, RemoveServer, Drain)}

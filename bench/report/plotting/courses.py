@@ -26,7 +26,7 @@ from ...summary import Group
 from ...summary.clients import OPERATION, REGION
 from ...trial import Result, Timeline
 from ...trial.regions import client_regions
-from ...units import format_duration, nanoseconds, seconds
+from ...units import exact_duration, nanoseconds, seconds
 from ...workload.loads import operation_name
 from ..sentences.single_trial import stored_history
 
@@ -145,8 +145,8 @@ def courses_from_histories(
     for group, trial in trials.items():
         end = nanoseconds(trial.duration_s)
         if step_s and not 2 <= end // step <= MOST_STEPS:
-            ends = " to ".join(format_duration(math.ceil(end / count)) for count in (MOST_STEPS, 2))
-            raise UsageError(f"--step {format_duration(step)} does not fit {format_duration(end)} of load: give {ends}")
+            ends = " to ".join(exact_duration(math.ceil(end / count)) for count in (MOST_STEPS, 2))
+            raise UsageError(f"--step {exact_duration(step)} does not fit {exact_duration(end)} of load: give {ends}")
         if id(trial.spec) not in loaded:
             loaded[id(trial.spec)] = _history(result, trial)
         history = loaded[id(trial.spec)]

@@ -12,6 +12,7 @@ from ...results.result import SweepResult
 from ...results.store import Row
 from ...trial import Floor, NodeCost, Result, ServiceTimes
 from ...trial.harness import DISTURBING_LOAD
+from ...units import length_text
 from ..tables.model import Cell, Column, Table, groups, number_text, seconds_text
 
 Text = Callable[[float | None], str]
@@ -317,9 +318,5 @@ def service_text(result: SweepResult) -> str:
     source = "default" if same else "not the default"
     if calibration is not None:
         source = f"calibrated from the floor of this machine, measured {calibration.measured}"
-    work, wakeup, sync = (_spent(ns) for ns in (times.message, times.wakeup, times.fsync))
+    work, wakeup, sync = (length_text(ns / 1e9) for ns in (times.message, times.wakeup, times.fsync))
     return f"{source}: {work} of CPU per message, {wakeup} to wake up, {sync} per sync"
-
-
-def _spent(ns: float) -> str:
-    return f"{ns / 1e3:.3g} µs" if ns < 1e6 else f"{ns / 1e6:.3g} ms"

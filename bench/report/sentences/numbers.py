@@ -14,7 +14,7 @@ from ...summary.percentiles import pool_of
 from ...trial import Result
 from ..tables.model import BEYOND, seconds_text
 
-SCALES = {"": 1, "/s": 1, "s": 1, "ms": 1e3, "µs": 1e6, "%": 100}
+SCALES = {"": 1, "/s": 1, "s": 1, "ms": 1e3, "us": 1e6, "ns": 1e9, "%": 100}
 UNANSWERED = "unanswered"
 """In place of a percentile that falls among the requests that were not served."""
 POOLED = "(pooled)"

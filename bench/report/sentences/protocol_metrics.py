@@ -8,7 +8,7 @@ from ...metrics.catalog import CATCH_UP, CATCH_UP_CENSORED
 from ...results.grid import axis_title, in_seconds
 from ...trial import Detection, Result
 from ...trial.programs import OWN_METRIC
-from ...units import format_duration
+from ...units import rounded_duration
 from ...workload.maelstrom import RECOVERY_S
 
 _HOLDS = {"valid": "not violated", "invalid": "violated", "unknown": "not decided"}
@@ -57,8 +57,8 @@ def _catch_up(metrics: Mapping[str, float]) -> str:
     if CATCH_UP not in metrics:
         return ""
     if metrics[CATCH_UP_CENSORED]:
-        return f"a restarted or added server had not caught up after {_time(metrics[CATCH_UP])}"
-    return f"restarted or added servers caught up within {_time(metrics[CATCH_UP])}"
+        return f"a restarted or added server had not caught up after {rounded_duration(metrics[CATCH_UP])}"
+    return f"restarted or added servers caught up within {rounded_duration(metrics[CATCH_UP])}"
 
 
 def _says_something(model: str, word: str, result: Result) -> bool:
@@ -67,10 +67,6 @@ def _says_something(model: str, word: str, result: Result) -> bool:
         # Exclusion ends a hold with its time, so it can hold while every hold overlaps another.
         return word == "invalid" or (word == "valid" and not result.harmful)
     return model != "effects"  # its counts say more
-
-
-def _time(seconds: float) -> str:
-    return format_duration(float(f"{seconds * 1e9:.3g}"))
 
 
 def _count(value: float, what: str) -> str:
@@ -89,14 +85,15 @@ def _program(figures: Mapping[str, float]) -> Iterable[tuple[str, str]]:
         yield "not sent", f"{unsent}; raise --clients, or --concurrency in bench maelstrom test"
     if "stable_latency_max_s" in of:
         names = ("min", "p50", "p95", "p99", "max")
-        yield "stable latency", "  ".join(f"{name} {_time(of[f'stable_latency_{name}_s'])}" for name in names)
+        times = {name: rounded_duration(of[f"stable_latency_{name}_s"]) for name in names}
+        yield "stable latency", "  ".join(f"{name} {time}" for name, time in times.items())
 
 
 def _own(figures: Mapping[str, float]) -> Iterable[str]:
     """What a program has reported itself, by the names of the columns."""
     for name, value in figures.items():
         if name.startswith(OWN_METRIC):
-            yield f"{name} {_time(value) if in_seconds(name) and value >= 0 else format(value, ',.10g')}"
+            yield f"{name} {rounded_duration(value) if in_seconds(name) and value >= 0 else format(value, ',.10g')}"
 
 
 def _ended_early(result: Result) -> str:
@@ -105,8 +102,8 @@ def _ended_early(result: Result) -> str:
     if result.verdict != "valid" or after >= RECOVERY_S:
         return ""
     return (
-        f"the final reads were complete {_time(after)} after the load, so a retry that is applied later was not seen; "
-        f"--param final_wait_s={RECOVERY_S} waits as long as Maelstrom"
+        f"the final reads were complete {rounded_duration(after)} after the load, so a retry that is applied later "
+        f"was not seen; --param final_wait_s={RECOVERY_S} waits as long as Maelstrom"
     )
 
 
@@ -116,12 +113,13 @@ def _detection(found: Detection | None) -> str:
     parts = []
     if found.detection_first and found.detection is not None:
         first = sum(found.detection_first) / len(found.detection_first)
-        parts.append(f"a crash noticed after {_time(first)}, by half of the others after {_time(found.detection)}")
+        half = rounded_duration(found.detection)
+        parts.append(f"a crash noticed after {rounded_duration(first)}, by half of the others after {half}")
     if found.undetected:
         parts.append(f"a server missed a crash {_count(found.undetected, 'time')}")
     alarms = _count(found.mistakes, "false alarm")
     if found.mistake_length:
-        alarms += f", {_time(found.mistake_length)} long on average"
+        alarms += f", {rounded_duration(found.mistake_length)} long on average"
     return "; ".join([*parts, alarms])
 
 
@@ -134,7 +132,7 @@ def _staleness(figures: Mapping[str, float]) -> str:
         return f"none of {reads:,.0f}"
     text = f"{share:.2%} of {reads:,.0f}"
     late, versions = (figures.get(f"{prefix}staleness_{name}_max") or 0.0 for name in ("s", "versions"))
-    by = [_time(late)] * bool(late) + [_count(versions, "version")] * bool(versions)
+    by = [rounded_duration(late)] * bool(late) + [_count(versions, "version")] * bool(versions)
     return f"{text}, by up to {' and '.join(by)}" if by else text
 
 
@@ -147,7 +145,8 @@ def _skew(figures: Mapping[str, float]) -> str:
     if not (largest := figures.get("skew.largest_s")):
         return ""
     side = "beyond" if beyond_clock_bound(figures) else "within"
-    return f"up to {_time(largest)}, {side} the {_time(figures['skew.tolerated_s'])} that these parameters tolerate"
+    tolerated = rounded_duration(figures["skew.tolerated_s"])
+    return f"up to {rounded_duration(largest)}, {side} the {tolerated} that these parameters tolerate"
 
 
 def _spans(figures: Mapping[str, float]) -> str:
@@ -164,7 +163,7 @@ def _convergence(figures: Mapping[str, float]) -> str:
     if after is None:
         return ""
     sent, size = figures.get("convergence.messages", 0), figures.get("convergence.bytes", 0)
-    when = f"{_time(after)} after the last operation" if after else "at once"
+    when = f"{rounded_duration(after)} after the last operation" if after else "at once"
     return f"{when}, with {_count(sent, 'message')} of {size:,.0f} bytes" if sent else when
 
 
@@ -190,11 +189,11 @@ def _locks(figures: Mapping[str, float]) -> Iterable[str]:
         bound = "at least " * bool(figures.get(f"{fencing}late"))  # a late writer may never hear what it replaced
         yield f"{bound}{figures['lock.lost']:.2%} of the changes lost"
     if f"{exclusion}waited_s" in figures:
-        yield f"waited {_time(figures[f'{exclusion}waited_s'])} on average"
+        yield f"waited {rounded_duration(figures[f'{exclusion}waited_s'])} on average"
     if figures.get(f"{exclusion}overtaken"):
         yield f"{figures[f'{exclusion}overtaken']:.0%} granted ahead of an earlier request"
     if f"{exclusion}orphaned_s" in figures:
-        yield f"another client had a dead one's lock after {_time(figures[f'{exclusion}orphaned_s'])}"
+        yield f"another client had a dead one's lock after {rounded_duration(figures[f'{exclusion}orphaned_s'])}"
 
 
 def _effects(figures: Mapping[str, float]) -> Iterable[str]:
@@ -208,7 +207,7 @@ def _effects(figures: Mapping[str, float]) -> Iterable[str]:
     if "duplicates" in of:
         yield f"{_count(of['duplicates'], 'duplicate')} arrived, {of['swallowed']:,.0f} swallowed"
     if "lag_s" in of:
-        yield f"mean lag {_time(of['lag_s'])}"
+        yield f"mean lag {rounded_duration(of['lag_s'])}"
 
 
 def _others(figures: Mapping[str, float]) -> Iterable[str]:
@@ -216,7 +215,7 @@ def _others(figures: Mapping[str, float]) -> Iterable[str]:
     checks: dict[str, list[str]] = {}
     for name, value in left[:OTHERS]:
         check, _, what = name.rpartition(".")
-        text = _time(value) if in_seconds(what) else f"{value:,.4g}"
+        text = rounded_duration(value) if in_seconds(what) else f"{value:,.4g}"
         checks.setdefault(check, []).append(f"{axis_title(what)} {text}")
     for check, texts in checks.items():
         yield f"{check.replace('_', ' ')}: {', '.join(texts)}" if check else ", ".join(texts)

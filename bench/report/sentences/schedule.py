@@ -8,13 +8,13 @@ from collections.abc import Iterable, Sequence
 
 from ...errors import UsageError
 from ...faults.load import Rates
-from ...faults.notation import exact_duration, format_fault
+from ...faults.notation import format_fault
 from ...faults.spec import Ramp
 from ...metrics.longest_outage import had_fault
 from ...plugins import protocol_names
 from ...trial import Result
 from ...trial.durations import durations
-from ...units import plural, seconds
+from ...units import exact_duration, plural, seconds
 from ..tables.model import seconds_text
 from ..tables.stages import rate_text
 from .setup import family_of

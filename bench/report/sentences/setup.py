@@ -9,7 +9,7 @@ from typing import Any
 from protocols.family import Family
 
 from ...errors import UsageError
-from ...faults.notation import exact_duration, format_latency
+from ...faults.notation import format_latency
 from ...faults.repeats import format_faults
 from ...faults.tour import Tour
 from ...network.latency import Empirical, Latency
@@ -20,7 +20,7 @@ from ...results.result import SweepResult
 from ...trial import Trial
 from ...trial.mutation import brought, load_family
 from ...trial.programs import is_program
-from ...units import plural
+from ...units import exact_duration, plural
 from ...workload.kind import Mix
 from ...workload.loads import REGISTER, kind_of, mix_of, served
 from ..tables.model import number_text, seconds_text, world

@@ -24,7 +24,7 @@ from ...results.table import Table as Table
 from ...summary import Group
 from ...summary.metrics import Measure, measure, own_measure
 from ...trial import Result, promises
-from ...units import plural
+from ...units import plural, unit_for
 
 BOUND = ("throughput_ops_s",)
 """What a floor bounds: marked where it did."""
@@ -43,10 +43,8 @@ def seconds_text(value: float | None) -> str:
         return "0"
     if math.isinf(value):
         return BEYOND
-    for unit, scale in (("s", 1.0), ("ms", 1e-3), ("µs", 1e-6)):
-        if abs(value) >= scale or unit == "µs":
-            return f"{_three(value / scale)} {unit}"
-    raise AssertionError
+    unit, size = unit_for(value)
+    return f"{_three(value / size)} {unit}"
 
 
 def _three(value: float) -> str:

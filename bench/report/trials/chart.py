@@ -9,7 +9,7 @@ from statistics import median
 from typing import NamedTuple
 
 from ...trial import Result
-from ...units import seconds
+from ...units import rounded_duration, seconds
 from ..plotting.courses import surge_rate, timeline_of
 from ..tables.model import seconds_text
 from .findings import fault_text, moment_text
@@ -100,7 +100,7 @@ def chart_of(trial: Result) -> Chart | None:
         step=seconds_text(line.step_s),
         times=[Tick(x(each), f"{each:g}") for each in _round_values(x.high, 10) if each <= x.high * 1.001],
         rates=[Tick(rate(each), f"{each:,g}") for each in rates],
-        latencies=[Tick(latency(each), _power_text(each)) for each in powers],
+        latencies=[Tick(latency(each), rounded_duration(10.0**each, gap=" ")) for each in powers],
         served=_area(edges, [rate(each) for each in served]),
         unserved=_area(edges, [rate(each) for each in unserved]) if any(unserved) else "",
         p99=_steps(edges, [latency(math.log10(each)) if each else None for each in line.p99_s]),
@@ -131,11 +131,6 @@ def _powers(values: Sequence[float]) -> list[int]:
     """The exponents of the powers of ten around some values."""
     low = math.floor(math.log10(min(values, default=0.001)))
     return list(range(low, max(low + 1, math.ceil(math.log10(max(values, default=0.001)))) + 1))
-
-
-def _power_text(exponent: int) -> str:
-    unit, scale = ("s", 0) if exponent >= 0 else ("ms", 3) if exponent >= -3 else ("µs", 6)
-    return f"{10.0 ** (exponent + scale):g} {unit}"
 
 
 def _steps(edges: Sequence[float], heights: Sequence[float | None]) -> str:

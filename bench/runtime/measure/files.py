@@ -15,7 +15,7 @@ from ...durations import read_durations
 from ...errors import UsageError
 from ...literal import to_cell
 from ...network.tables import opened
-from ...units import format_duration
+from ...units import rounded_duration
 from .echo import Ping
 from .station import Found
 
@@ -75,8 +75,9 @@ def _quantile(values: Iterable[float], share: float) -> float:
     return ordered[min(len(ordered) - 1, int(share * len(ordered)))]
 
 
-def _time(seconds: float) -> str:
-    return format_duration(float(f"{seconds * 1e9:.3g}"))
+def _spread(times: Sequence[float]) -> str:
+    middle, p99, longest = map(rounded_duration, (median(times), _quantile(times, 0.99), max(times)))
+    return f"{middle}, p99 {p99}, longest {longest}"
 
 
 def lines(found: Mapping[str, Found]) -> Iterator[tuple[str, str]]:
@@ -88,20 +89,14 @@ def lines(found: Mapping[str, Found]) -> Iterator[tuple[str, str]]:
             if not answered:
                 yield f"{one} to {other}", "no answer: do datagrams get through, and does the other side measure too?"
                 continue
-            p99 = _quantile(answered, 0.99)
-            text = f"round trip {_time(median(answered))}, p99 {_time(p99)}, longest {_time(max(answered))}"
-            yield f"{one} to {other}", f"{text}, {lost:.2%} lost"
+            yield f"{one} to {other}", f"round trip {_spread(answered)}, {lost:.2%} lost"
     for name, each in found.items():
         longest = sorted((length for _, length in each.stalls), reverse=True)
-        text = ", ".join(map(_time, longest[:3])) if longest else "none of 2ms or longer"
+        text = ", ".join(map(rounded_duration, longest[:3])) if longest else "none of 2ms or longer"
         yield f"stalls of {name}", f"{len(longest):,}, the longest: {text}" if longest else text
     for name, each in found.items():
         if each.syncs:
-            took = [length for _, length in each.syncs]
-            yield (
-                f"syncs of {name}",
-                f"median {_time(median(took))}, p99 {_time(_quantile(took, 0.99))}, longest {_time(max(took))}",
-            )
+            yield f"syncs of {name}", f"median {_spread([length for _, length in each.syncs])}"
 
 
 def longest_stall(found: Mapping[str, Found]) -> float:

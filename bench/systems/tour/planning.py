@@ -10,10 +10,11 @@ from typing import Any, NamedTuple
 import msgspec
 
 from ...errors import UsageError
-from ...faults.notation import exact_duration, format_fault, parse_fault
+from ...faults.notation import format_fault, parse_fault
 from ...faults.spec import Cut, Partition, PowerLoss
 from ...faults.tour import Step, Tour
 from ...trial import Trial
+from ...units import exact_duration
 from ..declared import Declared
 from ..declared.description import Description
 from ..declared.layout import Layout

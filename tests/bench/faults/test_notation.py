@@ -9,7 +9,6 @@ from bench.faults import notation, spec
 from bench.faults.notation import (
     FORMS,
     check_runtime,
-    exact_duration,
     format_fault,
     format_latency,
     parse_fault,
@@ -27,7 +26,7 @@ from bench.network.latency import (
     Uniform,
     parse_latency,
 )
-from bench.units import parse_duration
+from bench.units import exact_duration, parse_duration
 
 MS = 1_000_000
 SECOND = 1000 * MS

@@ -175,7 +175,7 @@ def test_it_answers_first_and_shows_everything_that_went_wrong(report: Path) -> 
         "the read of &lt;17&gt; saw",
         "The link is too good.",
         "The budget left no time for 3 of 8 live trials.",
-        "81.0 µs",
+        "81.0 us",
         "128,000",
         "3.10 ms",
         "not a git checkout",
@@ -271,7 +271,7 @@ def test_numbers_are_written_with_three_digits() -> None:
     assert [seconds_text(s) for s in (0.0741, 1.283, 0.0000813, 12.0, 0, None, float("nan"))] == [
         "74.1 ms",
         "1.28 s",
-        "81.3 µs",
+        "81.3 us",
         "12.0 s",
         "0",
         "–",

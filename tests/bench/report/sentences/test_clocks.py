@@ -50,7 +50,7 @@ def test_the_report_shows_it(tmp_path: Path) -> None:
     file = tmp_path / "out.json"
     file.write_bytes(msgspec.json.encode(result(LIVE, clock=clock(), bias=Bias())))
     words = render(file, tmp_path / "report.html").read_text()
-    assert "10.0.0.3" in words and "can no longer be ordered" in words and "164 µs" in words
+    assert "10.0.0.3" in words and "can no longer be ordered" in words and "164 us" in words
 
 
 @pytest.mark.parametrize("several", [True, False])

@@ -75,12 +75,12 @@ def named(table: Table | None) -> dict[str, list[str]]:
 def test_the_floor_says_at_which_window_its_link_peaks() -> None:
     rows = sweep(outcome(), outcome(seed=2, harness_bound=True)).rows
     assert texts(live.floor_table(rows)) == [
-        ["8", "81.0 µs", "128,000", "256", "260", "21,000", "–", "2", "1"],
+        ["8", "81.0 us", "128,000", "256", "260", "21,000", "–", "2", "1"],
     ]
     assert named(live.late_table(rows)) == {
-        "injected delay of 1.40 ms": ["71.0 µs", "190 µs"],
-        "timer of 5 ms, idle": ["50.0 µs", "90.0 µs"],
-        "timer of 5 ms, reserved cores busy": ["60.0 µs", "4.20 ms"],
+        "injected delay of 1.40 ms": ["71.0 us", "190 us"],
+        "timer of 5 ms, idle": ["50.0 us", "90.0 us"],
+        "timer of 5 ms, reserved cores busy": ["60.0 us", "4.20 ms"],
     }
 
 
@@ -89,7 +89,7 @@ def test_one_floor_serves_every_number_of_clients_and_the_round_trip_stands_apar
     alone = Trial(protocol="raft", runtime="ray", workload=Workload(clients=1))
     clock = ClockReport(hosts=(HostClock(machine="a", fastest_s=0.02), HostClock(machine="b", fastest_s=0.1)))
     assert texts(live.floor_table(sweep(result(alone, floor=floor, clock=clock)).rows)) == [
-        ["1", "81.0 µs", "100 ms", "128,000", "256", "100", "21,000 with 8 clients", "–", "1", "0"],
+        ["1", "81.0 us", "100 ms", "128,000", "256", "100", "21,000 with 8 clients", "–", "1", "0"],
     ]
 
 
@@ -115,14 +115,14 @@ def _kept() -> Any:
 
 def test_one_trial_shows_each_node_and_several_the_busiest() -> None:
     assert [row[1:4] for row in texts(live.cost_table(sweep(outcome())))] == [
-        ["n1", "20.0 µs", "50.0%"],
-        ["n2", "10.0 µs", "25.0%"],
-        ["all together", "30.0 µs", "75.0%"],
+        ["n1", "20.0 us", "50.0%"],
+        ["n2", "10.0 us", "25.0%"],
+        ["all together", "30.0 us", "75.0%"],
     ]
     slower = {"n1": NodeCost(cpu_per_operation_s=1e-6), "n2": NodeCost(cpu_per_operation_s=40e-6)}
     assert [row[1:3] for row in texts(live.cost_table(sweep(outcome(), outcome(seed=2, costs=slower))))] == [
-        ["busiest", "30.0 µs"],
-        ["all together", "35.5 µs"],
+        ["busiest", "30.0 us"],
+        ["all together", "35.5 us"],
     ]
 
 
@@ -203,10 +203,10 @@ def test_each_machine_with_what_lies_under_its_logs() -> None:
 
 def test_simulated_sweeps_say_whence_their_service_times_are() -> None:
     usual = sweep(result(Trial(protocol="raft")))
-    assert live.service_text(usual).startswith("default: 15 µs of CPU per message")
+    assert live.service_text(usual).startswith("default: 15 us of CPU per message")
     times = ServiceTimes(message=20_000, wakeup=0, fsync=400_000)
     changed = sweep(result(Trial(protocol="raft", service=times)))
-    assert live.service_text(changed).startswith("not the default: 20 µs of CPU per message, 0 µs to wake up")
+    assert live.service_text(changed).startswith("not the default: 20 us of CPU per message, 0 s to wake up")
     measured = Calibration(machine="m", measured="2026-01-02T03:04:05+00:00", message=20_000, wakeup=0, fsync=400_000)
     description = Description(name="t", question="?", points=({"nodes": 3},), calibration=measured)
     calibrated = SweepResult(changed.folder, description, changed.rows)
