@@ -24,12 +24,12 @@ from .cli.summary import closing_line, print_summary
 from .cli.violation import print_violation
 from .console import Console
 from .errors import EXIT_VALID, HarnessError, UsageError, unknown_name
-from .plugins import protocol_of
 from .python import Run, run_trial
 from .report.sentences.phrases import as_sentence, what_it_did
 from .report.sentences.unresolved import open_text
 from .results.store import extra
-from .run import real_system, session_alive
+from .run import session_alive
+from .subject import protocol_of, subject_of
 from .summary import Group, Summary
 from .summary.goals import Goal, column_in_goal, goal_of
 from .summary.judging import Outcome
@@ -59,7 +59,7 @@ class SharedRay:
 
     def session_for(self, protocol: str, runtime: str | None) -> RaySession | None:
         """The session to run a trial in; None in the simulator, and for real servers on this machine."""
-        needed = runtime == "ray" if real_system(protocol) is None else self.address is not None
+        needed = runtime == "ray" if subject_of(protocol).on_actors else self.address is not None
         if not needed:
             return None
         if self._session is None or not session_alive(self._session):

@@ -26,7 +26,6 @@ import pkgutil
 from collections.abc import Callable, Collection, Iterable
 from functools import cache
 from importlib.metadata import EntryPoint, entry_points
-from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal
 
 from protocols.family import Family
@@ -120,38 +119,6 @@ def register_protocol(name: str) -> bool:
     return True
 
 
-def owner_of(name: str) -> str | None:
-    """The distribution that has a protocol or a real system of this name, if any does."""
-    if not register_protocol(name) and name not in real_names():
-        return None
-    return origin("protocols", name) if name in names("protocols") else "quorumbench"
-
-
-def protocol_of(name_or_path: str | Path | Family) -> str:
-    """The name of a protocol or real system, which is registered first if it is a ``.py`` file or a ``Family``.
-
-    A relative path is looked for beside the calling script, and then in the current folder.
-
-    Raises:
-        UsageError: the file is missing, fails or declares no protocol, or its protocol has the name of another.
-    """
-    from .bundle import families, systems
-
-    if systems.is_declared(name_or_path):
-        raise UsageError("a real system is given by the path of its file, such as 'kv.py', and not as an object")
-    if isinstance(name_or_path, Family):
-        return families.of_object(name_or_path, owner_of)
-    text = str(name_or_path)
-    return families.of_file(Path(text), owner_of) if text.endswith(".py") else text
-
-
-def declares_family(path: str | Path) -> bool:
-    """Whether a file declares a protocol or system, and no sweep, study, question or scenario. It is not run."""
-    from .bundle import families
-
-    return families.declares(Path(path))
-
-
 AKIN = {
     **dict.fromkeys(("cassandra", "dynamo", "riak", "scylladb", "voldemort"), "leaderless"),
     "tikv": "raft",
@@ -187,6 +154,11 @@ def unknown_product(what: str, name: str, known: Iterable[str]) -> UsageError:
     if lower in AKIN:
         return UsageError(f"unknown {what} {name!r}: what it does is here as {AKIN[lower]!r}")
     return unknown_name(what, name, known, cutoff=MISSPELT)
+
+
+def has_protocol(name: str) -> bool:
+    """Whether a protocol has this name, even a broken one."""
+    return name in MODULES or name in _found("protocols")
 
 
 def protocol_names() -> tuple[str, ...]:
@@ -275,24 +247,6 @@ def system(name: str) -> System | None:
         raise UsageError(f"{where} is not a bench.systems.System")
     made: System = found
     return made
-
-
-def real_names() -> tuple[str, ...]:
-    """The names of all real systems, built in and from plug-ins."""
-    found: tuple[str, ...] = importlib.import_module("bench.systems.registry").system_names()
-    return found
-
-
-def real_family(name: str) -> Family | None:
-    """A real system as a family, or the family that stands for a user's program; None for any other name."""
-    if name == "program":
-        found: Family = importlib.import_module("bench.runtime.maelstrom.family").family
-        return found
-    if name not in real_names():
-        return None
-    system = importlib.import_module("bench.systems.registry").system_named(name)
-    family: Family = importlib.import_module("bench.systems.driver.family").family_of(system)
-    return family
 
 
 def rows(kind: Kind, about: Callable[[str], str]) -> Iterable[tuple[str, str]]:

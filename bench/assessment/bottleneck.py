@@ -5,12 +5,11 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from ..metrics.utilization import BUSY, LINK, LOCK, WORK, running
+from ..subject import subject_of
 from ..trial import MachineBias, Result
 from ..trial.connections import queueing
 from ..trial.harness import GENERATOR_BUSY, PROXY
 from ..trial.in_flight import in_flight
-from ..trial.mutation import load_family
-from ..trial.programs import is_program
 from ..trial.timing import ROUND_TRIPS
 from ..units import nanoseconds
 from .bias import GENERATOR_CPU, HARNESS_SHARE, QUEUED, RELAY_CPU, SATURATED, TIMER_S, cpu_on, harness_share
@@ -39,7 +38,7 @@ def bottleneck(failed: Result, held: Result, round_trip_s: float, cores: int) ->
         cores: of the machine, for real servers beside the sweep, which do not report theirs.
     """
     trial = failed.spec
-    family = load_family(trial.protocol, trial.mutant)
+    family = subject_of(trial.protocol, trial.mutant).family
     if generator_saturated(failed):
         return GENERATOR
     if (trial.workload.rate or 0.0) * (held.served_s.p50 or 0.0) >= BUSY * in_flight(trial, family).most:
@@ -59,7 +58,7 @@ def bottleneck(failed: Result, held: Result, round_trip_s: float, cores: int) ->
     node = _saturated({name: used / _usable_cores(failed, name, machines) for name, used in cpu.items()})
     full = _full(failed, machines)
     # A program may have several threads, so on a full machine a whole core need not be its limit.
-    if node and not (full and is_program(trial.protocol) and cpu[node] > 1):
+    if node and not (full and subject_of(trial.protocol).takes_bin and cpu[node] > 1):
         return f"CPU of {node}" if _sharing(failed) == 1 else f"shared process of {node}"
     crowded = HARNESS if harness_use(failed, cores) >= HARNESS_SHARE else SHARED_CORES
     if full:
@@ -131,7 +130,7 @@ def _saturated(shares: Mapping[str, float]) -> str | None:
 
 def _sharing(trial: Result) -> int:
     """The number of nodes that share a process. Each program has its own."""
-    return 1 if trial.cpus is None or is_program(trial.protocol) else max(1, trial.cpus.nodes_per_process)
+    return 1 if trial.cpus is None or subject_of(trial.protocol).takes_bin else max(1, trial.cpus.nodes_per_process)
 
 
 def _process_cpu(trial: Result) -> dict[str, float]:

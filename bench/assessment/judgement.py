@@ -15,13 +15,12 @@ from protocols.risks import Happened
 
 from ..checkers.harm import Harm, Harms, done, total
 from ..checkers.harm.evidence import Evidence
+from ..checkers.table import LINEARIZABLE
 from ..checkers.verdict import Verdict
 from ..history import History
 from ..history.emitted import Events
 from ..trial import Trial, claims
 from ..workload.loads import kind_of
-
-LINEARIZABLE = frozenset({"register", "cas-register"})
 
 
 def verdicts_of(history: History, events: Callable[[], Events], model: str, budget_s: float) -> list[Verdict]:

@@ -20,12 +20,13 @@ from ..metrics.overload import overloaded
 from ..metrics.series import period_of
 from ..network.spec import loses_messages
 from ..runtime import opinions
+from ..subject import subject_of
 from ..trial import (
     Operations,
     Trial,
 )
 from ..trial.claims import measures
-from ..trial.programs import is_program, settings_of
+from ..trial.programs import settings_of
 from ..trial.record import RunRecord
 from ..trial.void import VoidCause
 from ..units import seconds, were
@@ -76,7 +77,8 @@ def why_void(
         return Void(record.cut_short)
     if record.bypassed:
         return Void(record.bypassed)
-    if is_program(trial.protocol) and not settings_of(trial).failover:  # Maelstrom's rule: its tutorials ask for little
+    # This is Maelstrom's rule, whose tutorials ask for little.
+    if subject_of(trial.protocol).takes_bin and not settings_of(trial).failover:
         nothing = vacuous(record.history, family, trial.workload)
         return Void(nothing) if nothing and not _only_reads(record.history) else None
     if record.bound_by_generator and not trial.workload.closed:

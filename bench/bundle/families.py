@@ -31,7 +31,7 @@ OTHER_SCRIPTS = {"sweep", "study", "scenario", "question"}
 
 
 def declares(path: Path) -> bool:
-    """See :func:`bench.plugins.declares_family`."""
+    """See :func:`bench.subject.declares_family`."""
     try:
         tree = ast.parse(path.read_bytes()) if path.suffix == ".py" and path.is_file() else ast.parse("")
     except (OSError, SyntaxError, ValueError):

@@ -259,6 +259,10 @@ _MODELS = (
 MODELS: Final[dict[str, Model]] = {model.name: model for model in _MODELS}
 
 
+LINEARIZABLE = frozenset({"register", "cas-register"})
+"""The models of registers that are linearizable."""
+
+
 def model_named(name: str) -> Model:
     """The model of that name. A colon may follow, with the properties asked of events, or a level of isolation.
 

@@ -11,12 +11,11 @@ from collections.abc import Sequence
 import msgspec
 
 from ..network.placement import placed
+from ..subject import subject_of
 from ..trial import Trial
 from ..trial.client_timers import with_equal_timers
-from ..trial.mutation import load_family
 from . import programs
 from .build import RunOptions, build_trial
-from .systems import is_system
 
 
 def cell_trial(options: RunOptions, names: Sequence[str], *, sizes_differ: bool) -> Trial:
@@ -32,7 +31,7 @@ def cell_trial(options: RunOptions, names: Sequence[str], *, sizes_differ: bool)
     """
     trial = with_links_of_servers(programs.alike(build_trial(options), names), names)
     if len(names) > 1:
-        trial = with_equal_timers(trial, load_family(trial.protocol), [load_family(name) for name in names])
+        trial = with_equal_timers(trial, subject_of(trial.protocol).family, [subject_of(name).family for name in names])
     if sizes_differ and options.client_regions is None:
         network = placed(trial.network, trial.nodes, trial.workload.clients)
         trial = msgspec.structs.replace(trial, network=network)
@@ -41,13 +40,13 @@ def cell_trial(options: RunOptions, names: Sequence[str], *, sizes_differ: bool)
 
 def with_links_of_servers(trial: Trial, names: Sequence[str]) -> Trial:
     """The trial with reliable links, if real servers meet protocols, all use TCP, and the user has not decided."""
-    real = [name for name in names if is_system(name)]
+    real = [name for name in names if subject_of(name).real]
     models = [name for name in names if name not in real]
     if not (real and models) or trial.network.reliable is not msgspec.UNSET:
         return trial
     from ..systems.registry import description_of
 
-    if any(load_family(name).datagrams for name in models):
+    if any(subject_of(name).family.datagrams for name in models):
         return trial
     if any(description_of(name).capabilities.datagrams for name in real):
         return trial

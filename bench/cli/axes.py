@@ -17,19 +17,18 @@ from ..network.measured import file_of
 from ..results.grid import UNUSED, listed
 from ..results.grid import split as split
 from ..results.ranges import check_stepless
+from ..subject import subject_of
 from ..sweep.faults import FaultAxes
 from ..trial import Trial
 from ..trial.capacity import MAX, RATE
 from ..trial.leader_region import can_place_leader
-from ..trial.mutation import load_family
 from ..trial.params import Parameter, check_units, client_names, describe, format_value, parse_param, seed_names
-from ..trial.programs import is_program
 from ..units import exact_duration, seconds
 from . import programs, variants
 from .alike import cell_trial
 from .build import DURATION_WITH_FAULTS, NO_NEMESIS, RunOptions, duration_of
 from .input_notes import input_notes
-from .systems import DURATION, default_nodes, for_system, is_system, random_faults
+from .systems import DURATION, for_system, random_faults
 from .trial_options import OPTIONS, converted, with_rivals
 from .variants import Variant
 
@@ -105,7 +104,7 @@ class Subject:
 
     @cached_property
     def _families(self) -> dict[str, Family]:
-        return {each: load_family(name, None) for each, name in self.names.items()}
+        return {each: subject_of(name).family for each, name in self.names.items()}
 
     @cached_property
     def parameters(self) -> dict[str, dict[str, Parameter]]:
@@ -153,7 +152,7 @@ class Subject:
     def applies(self, name: str, protocol: str) -> bool:
         """Whether an axis means something to one of the protocols."""
         if programs.is_axis(name):
-            return is_program(self.names[protocol])
+            return subject_of(self.names[protocol]).takes_bin
         if owners := [each for each, family in self._families.items() if name in client_names(family)]:
             return protocol in owners
         if name == "leader_region" and any(map(can_place_leader, self._families.values())):
@@ -166,7 +165,7 @@ class Subject:
         Raises:
             UsageError: there is no such axis, or this is not one of its values.
         """
-        if programs.is_axis(name) and any(map(is_program, self.names.values())):
+        if programs.is_axis(name) and any(subject_of(each).takes_bin for each in self.names.values()):
             return programs.axis_value(name, text)
         if name in self.parameters:
             protocol = next(iter(self.parameters[name]))
@@ -358,7 +357,7 @@ class Subject:
         """Whether the cells may differ in their servers: by an axis, a variant, or the default of a real system."""
         if any(self.varied.get(name) in ("nodes", "server_regions") for name in self._differing(axes)):
             return True
-        return "nodes" not in self.options and len(set(map(default_nodes, self.names.values()))) > 1
+        return "nodes" not in self.options and len({subject_of(each).default_nodes for each in self.names.values()}) > 1
 
     def _with_seed(self, text: str, protocol: str, seed: int | None) -> str:
         """A ``--param`` with the seed filled in. A study builds its trials without one, and sets it afterwards."""
@@ -376,7 +375,7 @@ class Subject:
         if self.faults is None or not self.faults.grid:
             return given
         alike: dict[str, Any] = {}
-        if not any(map(is_system, self.names.values())):
+        if not any(subject_of(each).real for each in self.names.values()):
             alike["duration"] = exact_duration(DURATION_WITH_FAULTS[self.runtime])
         if given.get("mutant"):
             alike["nemesis"] = NO_NEMESIS
@@ -390,10 +389,10 @@ class Subject:
 
     def _build(self, given: dict[str, Any], sizes_differ: bool) -> Trial:
         names = tuple(dict.fromkeys(self.names.values()))
-        real = [name for name in names if is_system(name)]
+        real = [name for name in names if subject_of(name).real]
         if real and self.runtime != "ray":
             raise UsageError(f"{real[0]} is a real server, which cannot be simulated: use --runtime ray")
-        if any(map(is_program, names)) and len(names) > 1:
+        if any(subject_of(each).takes_bin for each in names) and len(names) > 1:
             given = programs.beside(given | {"nemesis": programs.random_faults(given["nemesis"])}, names)
         if real:  # protocols beside them get the same random faults and the same length of load
             given = given | {"nemesis": random_faults(given["nemesis"], real)}

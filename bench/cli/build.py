@@ -23,17 +23,18 @@ from ..network.measured import file_of, is_file, logged_network, network_of, rea
 from ..network.spec import Network
 from ..network.stretches import WORST, from_worst
 from ..network.telling import shortest_round_trip
-from ..run import check_schedule, prepare, real_system
+from ..run import prepare
 from ..runtime.calibration import check_service, kept
+from ..subject import subject_of
 from ..trial import ServiceTimes, Trial, check_duration, check_nodes
 from ..trial.clockbound import sparing_clocks
 from ..trial.durations import durations
 from ..trial.extremes import parse_extremes
 from ..trial.harness import Link
 from ..trial.leader_region import check_leader_region
-from ..trial.mutation import find_mutant, load_family
+from ..trial.mutation import find_mutant
 from ..trial.params import build_configs, check_units, parse_params
-from ..trial.programs import is_program, server_names
+from ..trial.programs import server_names
 from ..trial.torture import torture
 from ..units import NS_PER, check_seconds, exact_duration, parse_duration, rounded_duration
 from ..workload.loads import REGISTER, check_preload, kind_of, other_mixes, served, with_functions
@@ -187,7 +188,7 @@ def _named(name: str, family: Family) -> Workload:
     Raises:
         UsageError: there is none.
     """
-    if is_program(family.name) and name not in PRESETS:
+    if subject_of(family.name).takes_bin and name not in PRESETS:
         return programs.workload_named(name)
     if name in PRESETS:
         return Workload(mix=PRESETS[name], kind="" if family.kind == REGISTER else REGISTER)
@@ -326,7 +327,8 @@ def _nemesis(options: RunOptions, family: Family, default: Nemesis | None) -> Ne
     kinds = tuple(kind.strip() for kind in named.split(",") if kind.strip())
     check_kinds(kinds, options.runtime)
     for kind in kinds:
-        if kind in family.excludes and not is_program(family.name):  # that of a program cannot be scheduled either
+        # What a program excludes cannot be scheduled either.
+        if kind in family.excludes and not subject_of(family.name).takes_bin:
             raise UsageError(f"--nemesis {kind}: {family.name} excludes it (Family.excludes); schedule it with --fault")
     for name, text in (("interval", options.nemesis_interval), ("length", options.nemesis_length)):
         check_seconds(f"--nemesis-{name}", text or "", getattr(Nemesis(), name) / 1e9)
@@ -351,12 +353,12 @@ def build_trial(options: RunOptions) -> Trial:
     Raises:
         UsageError: with one sentence for the first option that is wrong.
     """
-    if options.torture and real_system(options.protocol) is not None:
+    if options.torture and subject_of(options.protocol).real:
         return _tour(options)
     if not options.torture:
         options = RunOptions(**expanded(vars(options)) | {"nodes": server_count(options.nodes, options.server_regions)})
     options = programs.completed(options)
-    family = load_family(options.protocol, options.mutant)
+    family = subject_of(options.protocol, options.mutant).family
     check_units(family, options.param)
     if options.torture:
         return _torture(options, family)
@@ -410,7 +412,7 @@ def build_trial(options: RunOptions) -> Trial:
     trial = with_regions(trial, options.server_regions, options.client_regions)
     check_leader_region(trial, family)
     if faults:
-        check_schedule(trial, faults, remedy="raise --duration")
+        subject_of(trial.protocol, trial.mutant).check_schedule(trial, faults, remedy="raise --duration")
     if options.liveness and trial.derives_liveness:
         trial = msgspec.structs.replace(trial, default_liveness=None)
     trial.validate()
@@ -421,7 +423,7 @@ def build_trial(options: RunOptions) -> Trial:
         params = {**find_mutant(family, options.mutant).params, **params}
     build_configs(family, params, trial.nodes)
     _check_reach(trial, family, params)
-    if is_program(trial.protocol):
+    if subject_of(trial.protocol).takes_bin:
         trial = programs.with_timeout(trial)
         prepare(trial)
     return sparing_clocks(trial, family)
@@ -458,7 +460,7 @@ def _service(options: RunOptions) -> ServiceTimes | None:
 
 def _tour(options: RunOptions) -> Trial:
     """The trial of the tour that the seed draws for a real system."""
-    family = load_family(options.protocol, options.mutant)
+    family = subject_of(options.protocol, options.mutant).family
     check_units(family, options.param)
     duration = duration_of(options.duration, "--duration") if options.duration else None
     ordinary, tour = toured(options, family, _nodes(options), duration)

@@ -18,11 +18,10 @@ from ..network.measured import file_of
 from ..network.placement import in_turn
 from ..network.presets import NETWORKS
 from ..network.spec import Network
+from ..subject import subject_of
 from ..trial import Trial
 from ..trial.extremes import NONE
-from ..trial.mutation import load_family
 from ..trial.params import format_value
-from ..trial.programs import is_program
 from ..trial.timing import timing_of
 from ..trial.torture import torture
 from ..units import exact_duration, seconds
@@ -96,7 +95,7 @@ def _arguments(trial: Trial, typed: RunOptions | None) -> Iterable[str]:
     if not trial.derives_liveness:
         yield from ("--liveness", _duration_text(trial.liveness))
     elif trial.liveness != usual.liveness:  # a torture trial's own default, which no option sets
-        family = load_family(trial.protocol, trial.mutant)
+        family = subject_of(trial.protocol, trial.mutant).family
         yield from ("--liveness", _duration_text(timing_of(trial, family).liveness))
     yield from option("rate", workload.rate, None)
     if workload.rate is not None:
@@ -145,7 +144,7 @@ def _arguments(trial: Trial, typed: RunOptions | None) -> Iterable[str]:
         yield from ("--nemesis", NO_NEMESIS)
     yield from ("--seed", str(trial.seed))
     for name, value in trial.params.items():
-        own = programs.as_options(name, value) if is_program(trial.protocol) else None
+        own = programs.as_options(name, value) if subject_of(trial.protocol).takes_bin else None
         yield from ("--param", f"{name}={_typed(name, value)}") if own is None else own
     yield from option("mutant", trial.mutant, None)
     if trial.runtime == "sim":  # each world's own options are refused in the other, where they do nothing
@@ -191,7 +190,7 @@ def command_of(trial: Trial, typed: RunOptions | None = None, address: str | Non
     for extremes, said in ((None, ()), ((), ("--extremes", NONE))) if trial.runtime == "sim" else ():
         if same_trial(trial, torture(trial.protocol, trial.seed, trial.mutant, extremes=extremes)):
             return shlex.join(("bench", "run", protocol, "--torture", *said, *mutant, "--seed", str(trial.seed)))
-    named = () if is_program(trial.protocol) else (protocol,)
+    named = () if subject_of(trial.protocol).takes_bin else (protocol,)
     if address is None and trial.distance:  # A stored trial does not name its cluster, but this one needs it.
         address = "auto"
     cluster = ("--address", address) if address is not None and trial.runtime == "ray" else ()

@@ -97,8 +97,8 @@ def command(protocols: tuple[str, ...], every: bool, out: str, json_to: str | No
     """Validate everything, then measure and print one protocol after another."""
     from ..hunt.strength import published
     from ..hunt.strength.measure import Settings, measure, plan
-    from ..plugins import protocol_of
     from ..results.files import check_writable
+    from ..subject import protocol_of
     from . import coverage_output
     from .progress import progress
 

@@ -21,18 +21,16 @@ from ..network.telling import told
 from ..platforms import require_linux
 from ..report.sentences.log_coverage import run_notes
 from ..results.single_runs import HISTORY, begin, encode, keep, keep_partial
-from ..run import prepare, real_system, run_trial
+from ..run import run_trial
 from ..runtime.calibration import keep as keep_floor
 from ..runtime.conventions import is_users
+from ..subject import subject_of
 from ..trial import Result, Trial
 from ..trial.claims import caveats, stated
-from ..trial.mutation import load_family
-from ..trial.programs import is_program
 from ..trial.record import RunRecord
 from ..trial.remedies import notes
 from ..trial.zones import zones_across_regions
 from ..units import exact_duration, plural
-from ..workload.loads import kind_of
 from . import Interrupted, programs
 from .build import RunOptions
 from .hunt import Found, hunt, wanted
@@ -74,9 +72,11 @@ class Output:
 
 def doubts(trial: Trial) -> Iterator[str]:
     """Parameters in seconds that outlast the trial, as milliseconds do that were given as seconds."""
+    if subject_of(trial.protocol).takes_bin:
+        return
     for name, value in trial.params.items():
         numbers = [each for each in (value if isinstance(value, tuple | list) else (value,)) if type(each) is float]
-        if name.endswith("_s") and not is_program(trial.protocol) and numbers and min(numbers) * 1e9 > trial.duration:
+        if name.endswith("_s") and numbers and min(numbers) * 1e9 > trial.duration:
             given = "..".join(f"{each:g}" for each in numbers)
             yield (
                 f"{name}={given} is in seconds and longer than the trial ({exact_duration(trial.duration)}); "
@@ -97,16 +97,6 @@ REPEATED_S = 5.0
 """A simulation of a user's protocol that took no longer is run again, to see whether it is deterministic."""
 
 
-def _of_system(trial: Trial) -> Sequence[str]:
-    """How the servers of a real system differ from stock ones in this trial."""
-    if real_system(trial.protocol) is None or trial.existing is not None:
-        return ()
-    from ..systems.registry import description_of
-
-    family, settings, _ = prepare(trial)
-    return description_of(trial.protocol).notes(settings, kind_of(trial.workload, family).name)
-
-
 def execute(
     options: RunOptions,
     trial: Trial,
@@ -120,8 +110,9 @@ def execute(
     if trial.runtime != "sim":
         require_linux()  # before its folder is made
     if not output.quiet:
-        family = load_family(trial.protocol, trial.mutant)
-        derived = (*notes(trial, family), *caveats(trial, family), *stated(trial, family), *_of_system(trial))
+        family = subject_of(trial.protocol, trial.mutant).family
+        derived = (*notes(trial, family), *caveats(trial, family), *stated(trial, family))
+        derived += tuple(subject_of(trial.protocol).notes(trial))
         derived += (*programs.notes(trial), *zones_across_regions(trial, family))
         where = filter(None, [placement(trial.network, trial.nodes, trial.workload.clients)])
         read = (*told(trial.network), *where, *input_notes(vars(options)), *run_notes(trial))
@@ -209,7 +200,7 @@ def _run_scenario(script: Path, seeds: int, quiet: bool) -> int:
 
 def _not_repeatable(trial: Trial, result: Result, took_s: float) -> str:
     """Why a short simulation of a user's protocol cannot be replayed; empty if it can."""
-    if trial.runtime != "sim" or took_s > REPEATED_S or not is_users(load_family(trial.protocol)):
+    if trial.runtime != "sim" or took_s > REPEATED_S or not is_users(subject_of(trial.protocol).family):
         return ""
     from ..hunt.determinism import difference
 
@@ -236,7 +227,7 @@ def _deliver(
 
 
 def _json(result: Result) -> bytes:
-    if real_system(result.protocol) is None:
+    if not subject_of(result.protocol).real:
         return encode(result)
     from .systems import as_before
 

@@ -72,15 +72,11 @@ SCOPE, BUDGET, OUTPUT = "Scope", "Budget", "Output"
 def command(protocol: str, json_to: str | None, no_store: bool, quiet: bool, **given: Any) -> int:
     """Validate everything, explore, show."""
     from ..errors import UsageError
-    from ..plugins import protocol_of
     from ..results.files import check_writable
     from ..results.single_runs import check_runs
-    from ..trial.programs import NOT_SIMULATED, is_program
+    from ..subject import protocol_of, subject_of
     from .exploring import explore
-    from .systems import is_system
 
-    if is_program(protocol):
-        raise UsageError(NOT_SIMULATED)
     least = {"nodes": 1, "clients": 0, "states": 1, "depth": 1}
     most = {"nodes": 9, "clients": 9, "operations": 16}
     for name in ("nodes", "clients", "operations", "timeouts", "crashes", "duplicates", "states", "depth"):
@@ -95,6 +91,6 @@ def command(protocol: str, json_to: str | None, no_store: bool, quiet: bool, **g
         check_writable(Path(json_to))
     if not no_store:
         check_runs()
-    if is_system(protocol := protocol_of(protocol)):
-        raise UsageError(f"{protocol} is a real server, whose states cannot be explored: use bench run --nemesis")
+    protocol = protocol_of(protocol)
+    subject_of(protocol).require_simulator("its states cannot be explored, so use bench run --nemesis")
     return explore(protocol, given, json_to=json_to, store=not no_store, quiet=quiet)

@@ -23,8 +23,9 @@ from ..hunt.shrink.untimed import Schedule, bare, play
 from ..literal import print_json
 from ..results.single_runs import RUNS
 from ..runtime.conventions import naming_the_line
+from ..subject import subject_of
 from ..trial import Trial
-from ..trial.mutation import find_mutant, load_family
+from ..trial.mutation import find_mutant
 from ..trial.params import build_configs, parse_params
 from ..workload.spec import Workload
 from . import EXIT_INTERRUPTED
@@ -84,11 +85,11 @@ def explore(protocol: str, given: dict[str, Any], *, json_to: str | None, store:
     Raises:
         UsageError: the scope cannot be, or the protocol cannot be explored.
     """
-    family = load_family(protocol, given["mutant"])
+    family = subject_of(protocol, given["mutant"]).family
     typed = parse_params(family, given["param"])
     params = dict(typed)
     if given["mutant"] is not None:
-        params = {**find_mutant(load_family(protocol), given["mutant"]).params, **params}
+        params = {**find_mutant(subject_of(protocol).family, given["mutant"]).params, **params}
     clients = given["clients"] if given["clients"] is not None else int(given["operations"] > 0)
     scope = Scope(
         nodes=given["nodes"],

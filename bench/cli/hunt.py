@@ -16,9 +16,10 @@ from ..bundle.contents import collect
 from ..errors import HarnessError
 from ..platforms import usable_cores
 from ..run import run_trial
+from ..subject import subject_of
 from ..trial import Result, Trial
 from ..trial.bulk import Shared
-from ..trial.mutation import find_mutant, load_family
+from ..trial.mutation import find_mutant
 from .build import SHAPED_BY_SEED, RunOptions, build_trial
 
 if TYPE_CHECKING:
@@ -105,7 +106,7 @@ def _known_seed(options: RunOptions) -> int:
     """The seed that a long search noted for this mutant (a rare one outlasts a hunt), for untouched torture trials."""
     if options.mutant is None or not _untouched(options):
         return 1
-    return find_mutant(load_family(options.protocol), options.mutant).seed
+    return find_mutant(subject_of(options.protocol).family, options.mutant).seed
 
 
 def _scenario(options: RunOptions) -> Path | None:

@@ -109,7 +109,7 @@ def _machines(can: Capabilities) -> str:
 def print_system(name: str) -> None:
     """Print all about one."""
     from ..checkers.registry import model_named
-    from ..plugins import protocol_of
+    from ..subject import protocol_of
     from ..systems.driver.between import common_faults
     from ..systems.driver.family import family_of
     from ..systems.registry import description_of

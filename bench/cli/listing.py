@@ -49,10 +49,10 @@ def _protocols() -> None:
     from protocols.registry import MODULES
 
     from .. import plugins
-    from ..trial.mutation import load_family
+    from ..subject import subject_of
 
     def about(name: str) -> str:
-        family = load_family(name)
+        family = subject_of(name).family
         return f"{family.summary} ({plural(len(family.mutants), 'mutant')})"
 
     own = [(name, about(name)) for name in sorted(MODULES) if name not in plugins.names("protocols")]
@@ -60,10 +60,10 @@ def _protocols() -> None:
 
 
 def _protocol(name: str) -> None:
-    from ..trial.mutation import load_family
+    from ..subject import subject_of
     from ..trial.params import describe
 
-    family = load_family(name)
+    family = subject_of(name).family
     click.echo(f"{family.name}: {family.summary}\n{family.paper}\n")
     for role in ("server", "client", "both"):
         rows = [
@@ -84,11 +84,11 @@ def _protocol(name: str) -> None:
 def _mutants() -> None:
     from ..errors import UsageError
     from ..plugins import protocol_names
-    from ..trial.mutation import load_family
+    from ..subject import subject_of
 
     for name in protocol_names():
         try:
-            family = load_family(name)
+            family = subject_of(name).family
         except UsageError:  # a broken plug-in: the list of protocols says why
             continue
         if family.mutants:
@@ -234,9 +234,9 @@ TOPICS: dict[str, tuple[str, Callable[[], None]]] = {
 @click.argument("what", required=False)
 def command(what: str | None) -> int:
     """Print one topic, one protocol, or the overview."""
-    from ..bundle.systems import KNOWN
     from ..errors import unknown_name
-    from ..plugins import protocol_names, protocol_of
+    from ..plugins import protocol_names
+    from ..subject import protocol_of, subject_of
     from .list_systems import print_system
 
     what = what and protocol_of(what)
@@ -247,9 +247,9 @@ def command(what: str | None) -> int:
         click.echo("'bench list PROTOCOL' shows its parameters and mutants, as in 'bench list raft'.")
     elif what in TOPICS:
         TOPICS[what][1]()
-    elif what in protocol_names() or what == "program":
+    elif subject_of(what).installed and not subject_of(what).real:
         _protocol(what)
-    elif what in KNOWN:
+    elif subject_of(what).previews:
         print_system(what)
     else:
         raise unknown_name("thing to list", what, (*TOPICS, *protocol_names()))

@@ -13,11 +13,11 @@ import msgspec
 from click.core import ParameterSource
 
 from ..errors import UsageError, unknown_name
+from ..subject import subject_of
 from ..trial import Trial
 from ..trial.durations import round_trip_s
-from ..trial.mutation import load_family
 from ..trial.params import describe, format_value
-from ..trial.programs import NOT_SIMULATED, PROGRAM, is_program
+from ..trial.programs import NOT_SIMULATED, PROGRAM
 from ..workload.common import common_load
 from ..workload.maelstrom import KINDS, LIN_KV, PREFIX, WORKLOADS, OneObject
 from ..workload.spec import Workload
@@ -48,7 +48,7 @@ def live(given: dict[str, Any]) -> dict[str, Any]:
     """The options of ``bench run``, in which a program runs on actors unless the user has said otherwise."""
     context = click.get_current_context(silent=True)
     asked = context is not None and context.get_parameter_source("runtime") is ParameterSource.COMMANDLINE
-    return {**given, "runtime": "ray"} if is_program(given["protocol"]) and not asked else given
+    return {**given, "runtime": "ray"} if subject_of(given["protocol"]).takes_bin and not asked else given
 
 
 def random_faults(nemesis: str | None) -> str | None:
@@ -63,7 +63,7 @@ def completed(options: RunOptions) -> RunOptions:
         UsageError: one of them applies only to a program, or not to one.
     """
     own = {name: value for name in FLAGS if (value := getattr(options, name))}
-    if not is_program(options.protocol):
+    if not subject_of(options.protocol).takes_bin:
         if own or options.log_mb is not None:
             flag = FLAGS[next(iter(own))] if own else "--log-mb"
             raise UsageError(f"{flag} is for your own program (--bin), not for {options.protocol}")
@@ -109,7 +109,8 @@ def workload_named(name: str) -> Workload:
 
 def defaults_of(trial: Trial) -> Trial:
     """A trial with the defaults that ``bench run`` has for this one's protocol and workload."""
-    workload = _default_workload(trial.workload.kind, trial.nodes) if is_program(trial.protocol) else Workload()
+    takes_bin = subject_of(trial.protocol).takes_bin
+    workload = _default_workload(trial.workload.kind, trial.nodes) if takes_bin else Workload()
     return Trial(protocol=trial.protocol, workload=workload)
 
 
@@ -152,7 +153,7 @@ def beside(given: dict[str, Any], names: Sequence[str]) -> dict[str, Any]:
     Raises:
         UsageError: the workload is one that only programs have.
     """
-    if not any(map(is_program, names)):
+    if not any(subject_of(each).takes_bin for each in names):
         return given
     given = expanded(given)  # before the defaults below, which would override the file
     workload = given["workload"]
@@ -163,7 +164,7 @@ def beside(given: dict[str, Any], names: Sequence[str]) -> dict[str, Any]:
     given = given | {name: getattr(default, name) for name in shared if given[name] is None}
     if given["rate"] is None and given["threads"] is None:
         given["rate"] = default.rate
-    if is_program(given["protocol"]):
+    if subject_of(given["protocol"]).takes_bin:
         return given
     without = {"bin": None, "args": None, "env": (), "files": (), "log_mb": None}
     return given | without | {"workload": OURS.get(workload, workload)}
@@ -173,10 +174,10 @@ def alike(trial: Trial, names: Sequence[str]) -> Trial:
     """The trial with the same load as the other rows of its table, and the same clients if one is a program's."""
     if len(names) < 2:
         return trial
-    family = load_family(trial.protocol)
-    load = common_load(trial.workload, family, [load_family(name) for name in names])
+    family = subject_of(trial.protocol).family
+    load = common_load(trial.workload, family, [subject_of(name).family for name in names])
     trial = msgspec.structs.replace(trial, workload=load)
-    if not any(map(is_program, names)):
+    if not any(subject_of(each).takes_bin for each in names):
         return trial
     seconds = _timeout_s(trial)
     # A client of ours that retries no sooner than it gives up sends each request once.

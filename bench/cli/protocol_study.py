@@ -17,11 +17,11 @@ from ..faults.placeholders import FAULT, fills, placeholders, typed_axis
 from ..faults.spec import length_of
 from ..results.grid import UNUSED, axis_title, resolve
 from ..run import prepare
+from ..subject import subject_of
 from ..summary.metrics import LONGEST_OUTAGE, column_of
 from ..trial import Trial
 from ..trial.capacity import MAX, RATE
 from ..trial.claims import stated
-from ..trial.mutation import load_family
 from ..trial.params import parse_param
 from ..tune import metrics
 from ..tune.runtimes import corners, sized_for_live
@@ -134,7 +134,7 @@ def study_of(
     defaults = [each for each in defaults if all(admits(**point) for point in study.under_each(each.point))]
     extremes = [trial(**point) for corner in corners(study) for point in study.under_each(corner) if admits(**point)]
     _check_faults_end(study)
-    assumed = dict.fromkeys(sentence for each in extremes for sentence in stated(each, load_family(each.protocol)))
+    assumed = dict.fromkeys(text for each in extremes for text in stated(each, subject_of(each.protocol).family))
     notes = subject.notes(dict.fromkeys(texts, ()))
     study = replace(
         study, defaults=defaults, stated=(*study.stated, *_placeholders(subject, study, defaults), *notes, *assumed)
@@ -307,7 +307,7 @@ def _defaults(subject: Subject, ranges: Mapping[str, Range], others: Point) -> l
                 point[name] = _default_nodes(subject, others | {PROTOCOL: protocol} if PROTOCOL in ranges else others)
             elif subject.applies(name, protocol):
                 text = f"{name}={subject.parameters[name][protocol].default}"
-                value = parse_param(load_family(protocol, None), text)[1]
+                value = parse_param(subject_of(protocol).family, text)[1]
                 point[name] = value[0] if isinstance(value, tuple) and not isinstance(point[name], tuple) else value
         found.append(Default(f"{protocol}'s default", point))
     return found

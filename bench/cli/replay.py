@@ -52,7 +52,7 @@ def command(
     from ..results.mirror import shown
     from ..run import run_trial
     from ..runtime.conventions import is_users
-    from ..trial.mutation import load_family
+    from ..subject import subject_of
     from . import Interrupted
     from .command import command_of
     from .progress import progress
@@ -111,7 +111,7 @@ def command(
     before = recorded.result.provenance.get("code_version") if recorded.result is not None else None
     if before != (now := result.provenance.get("code_version")):
         out.print(f"the code has changed since: it was version {before}, this is {now}")
-    elif is_users(load_family(recorded.trial.protocol)):
+    elif is_users(subject_of(recorded.trial.protocol).family):
         from ..hunt.determinism import difference
 
         if sentence := difference(recorded.trial, result.trace_hash, processes=4):

@@ -119,7 +119,7 @@ def command(
         given = connecting.defaults(given)
     elif allow_remote or credentials is not None:
         raise click.UsageError("--allow-remote and --credentials belong to --connect: give that too")
-    from ..plugins import declares_family, protocol_of
+    from ..subject import declares_family, protocol_of
 
     if dry_run:
         return _dry_run(given, others)
@@ -129,7 +129,8 @@ def command(
         if explain:
             raise click.UsageError("a scenario measures no latency: leave --explain out")
         return _script(given, json_to, quiet)
-    from .systems import for_system, is_system
+    from ..subject import subject_of
+    from .systems import for_system
 
     if stray := next((each for each in others if "=" in each), None):  # no name, but a parameter without its option
         raise click.UsageError(f"Got unexpected extra argument ({stray})", click.get_current_context())
@@ -143,7 +144,7 @@ def command(
         shown = Output(json_to=json_to, store=not no_store, quiet=quiet, shrink=shrink, fail_on_harm=fail_on_harm)
         shown = replace(shown, explain=explain)
         return run_beside((given["protocol"], *others), given, shown, address, wait, floor=not no_floor)
-    if is_system(given["protocol"]):
+    if subject_of(given["protocol"]).real:
         given = for_system(given)
     given = programs.live(given)
     from ..errors import UsageError
@@ -189,16 +190,14 @@ def command(
 
 def _dry_run(given: dict[str, Any], others: tuple[str, ...]) -> int:
     """Print the command lines of a user's own server."""
-    from ..bundle.systems import KNOWN
-    from ..plugins import protocol_of
-    from ..run import own_commands
+    from ..subject import protocol_of, subject_of
     from .build import RunOptions, build_trial
     from .systems import for_system
 
-    if others or (name := protocol_of(given["protocol"])) not in KNOWN:
+    if others or not (subject := subject_of(protocol_of(given["protocol"]))).previews:
         raise click.UsageError("--dry-run takes one file that declares a real server, as in bench run kv.py --dry-run")
-    trial = build_trial(RunOptions(**for_system(given | {"protocol": name})))
-    print(*own_commands(trial), sep="\n")
+    trial = build_trial(RunOptions(**for_system(given | {"protocol": subject.name})))
+    print(*subject.commands(trial), sep="\n")
     return 0
 
 

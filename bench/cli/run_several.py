@@ -21,8 +21,9 @@ from ..report.sentences.setup import differing_loads, placements
 from ..results.single_runs import check_runs, keep
 from ..results.table import Cell, Column, Table
 from ..run import run_trial
+from ..subject import subject_of, title_of
 from ..trial import Result, Trial
-from ..trial.programs import PROGRAM, is_program, subject
+from ..trial.programs import PROGRAM
 from . import programs
 from .alike import with_links_of_servers
 from .build import RunOptions, build_trial
@@ -30,7 +31,7 @@ from .execute import Output, print_explanation
 from .input_notes import input_notes
 from .progress import progress
 from .summary import closing_line, console, duration, number
-from .systems import DURATION, for_system, is_system, random_faults
+from .systems import DURATION, for_system, random_faults
 
 COLUMNS = ("", "operations/s", "p50", "p99", "unavailable", "longest wait for a write", "verdict")
 UNLIMITED = 1000
@@ -43,8 +44,8 @@ def trials(names: Sequence[str], given: dict[str, Any]) -> list[Trial]:
     Raises:
         UsageError: one of them cannot be given these options.
     """
-    real = [name for name in names if is_system(name)]
-    if any(map(is_program, names)):
+    real = [name for name in names if subject_of(name).real]
+    if any(subject_of(each).takes_bin for each in names):
         given = {**programs.live({**given, "protocol": PROGRAM}), "nemesis": programs.random_faults(given["nemesis"])}
     if real:
         given = {**given, "nemesis": random_faults(given["nemesis"], real)}
@@ -99,10 +100,10 @@ def run_beside(
         verdict = closing_line(result, short=True)
         table.highlight_regex(rf"(?m)(?<= ){re.escape(verdict.plain)}$", verdict.style)
     out.print(table, soft_wrap=True)
-    if any(map(is_program, names)):
+    if any(subject_of(each).takes_bin for each in names):
         out.print(programs.ALIKE)
     said = (*placements(wanted), *input_notes(given), *run_notes(wanted[0]), *differing_loads(wanted))
-    said += tuple(sharing.cautions([(subject(result.spec), [result]) for result in results]))
+    said += tuple(sharing.cautions([(title_of(result.spec), [result]) for result in results]))
     said += tuple(f"{trial.protocol}: {each}" for trial in wanted for each in misplaced_zones(trial))
     for sentence in (*resending(results), *unequal_timers(wanted), *said, *remarks(results)):
         out.print(sentence, markup=False, soft_wrap=True)
@@ -110,13 +111,13 @@ def run_beside(
         out.print("A dash stands for a percentile that too many failed requests leave unknown.")
     for result in results:
         if longer := outages_text(result, duration):
-            out.print(f"{subject(result.spec)}: longest outage of one client: {longer}", markup=False)
+            out.print(f"{title_of(result.spec)}: longest outage of one client: {longer}", markup=False)
         for warning in result.warnings:
             out.print(f"warning: {warning}", markup=False, soft_wrap=True)
         for violation in result.violations:
-            out.print(f"{subject(result.spec)}: {violation.name}: {violation.reason}", markup=False)
+            out.print(f"{title_of(result.spec)}: {violation.name}: {violation.reason}", markup=False)
         if result.harmful and result.verdict != "invalid":
-            out.print(f"{subject(result.spec)}: {closing_line(result).plain}", markup=False)
+            out.print(f"{title_of(result.spec)}: {closing_line(result).plain}", markup=False)
     if output.explain:
         print_explanation(results, output)
     return worst_exit([result.exit_code(output.fail_on_harm) for result in results])
@@ -129,7 +130,7 @@ def _table(results: Sequence[Result]) -> Table:
         outage = duration(result.unavailable_s) + (" or more" if result.unavailable_censored else "")
         writes = result.write_outage
         texts = (
-            subject(result.spec),
+            title_of(result.spec),
             number(result.throughput_ops_s),
             duration(result.latency_s.p50),
             duration(result.latency_s.p99),

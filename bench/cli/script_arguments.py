@@ -12,10 +12,10 @@ import click
 
 from protocols.family import Family
 
-from .. import plugins
 from ..errors import UsageError
 from ..faults.placeholders import FAULT, NONE, fills, placeholders
 from ..results.grid import split
+from ..subject import protocol_of
 from .axes import PROTOCOL, Subject, assignments
 from .trial_options import OPTIONS, take, with_rivals
 from .variants import FLAG, Variant
@@ -74,14 +74,14 @@ class Arguments:
         if not selection:
             return replace(self, variants=tuple(variants.values()))
         wanted = split(selection)
-        own = {plugins.protocol_of(name): name for name in self.names}
+        own = {protocol_of(name): name for name in self.names}
         names = [own.get(name, name) for name in wanted if name not in variants]
         kept = [text for label, text in variants.items() if label in wanted or label in added]
         return replace(self, names=names, variants=kept)
 
     @cached_property
     def _subject(self) -> Subject:
-        protocols = [*map(plugins.protocol_of, self.names), *(Variant.parse(each).protocol for each in self.variants)]
+        protocols = [*map(protocol_of, self.names), *(Variant.parse(each).protocol for each in self.variants)]
         return Subject(tuple(dict.fromkeys(protocols)))
 
     @property

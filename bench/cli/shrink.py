@@ -45,9 +45,8 @@ def command(run: str, out: Path | None, check: str | None, budget: float, quiet:
     from ..hunt.shrink.shrink import exported, failed_check
     from ..results import single_runs
     from ..results.files import check_writable
-    from ..trial.programs import NOT_SIMULATED, is_program
+    from ..subject import subject_of
     from .shrinking import shrink_and_write, shrink_script
-    from .systems import is_system
 
     if budget <= 0:
         raise UsageError(f"--budget {budget:g} is out of range: seconds, above 0")
@@ -62,10 +61,7 @@ def command(run: str, out: Path | None, check: str | None, budget: float, quiet:
     failed = failed_check(recorded.result, check)
     trial, live = recorded.trial, recorded.trial.runtime == "ray"
     if live:
-        if is_system(trial.protocol):
-            raise UsageError(f"{trial.protocol} is a real server, which cannot be simulated: its runs cannot be shrunk")
-        if is_program(trial.protocol):
-            raise UsageError(NOT_SIMULATED)
+        subject_of(trial.protocol).require_simulator("its runs cannot be shrunk")
         path = recorded.path.parent / recorded.result.history
         kept = recorded.result.history and path.is_file()
         trial = exported(trial, recorded.result, read_history(path) if kept else None)

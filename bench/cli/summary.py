@@ -31,12 +31,12 @@ from ..report.sentences.tour import happened, is_tour, untried
 from ..report.tables.stages import ramp_text, stage_table
 from ..results.single_runs import LOGS
 from ..results.table import GAP
-from ..run import real_system
 from ..runtime.leadership import ELECTED
+from ..subject import subject_of, title_of
 from ..trial import ClockReport, Latency, Result, Trial
 from ..trial.messages import STORED as MESSAGES
-from ..trial.mutation import brought, load_family
-from ..trial.programs import UNSENT, is_program, subject
+from ..trial.mutation import brought
+from ..trial.programs import UNSENT
 from ..trial.promises import LIVENESS, caveat
 from ..trial.remedies import notes, round_trips
 from ..units import exact_duration, listed, nanoseconds, plural, rounded_duration
@@ -90,10 +90,10 @@ def title(trial: Trial) -> str:
     nodes = f"{trial.nodes} node{'s' if trial.nodes > 1 else ''}"
     return " · ".join(
         (
-            f"{subject(trial)}{mutant}",
-            *([workload.kind.removeprefix(PREFIX) or LIN_KV] if is_program(trial.protocol) else []),
+            f"{title_of(trial)}{mutant}",
+            *([workload.kind.removeprefix(PREFIX) or LIN_KV] if subject_of(trial.protocol).takes_bin else []),
             nodes,
-            "real servers" if trial.runtime == "ray" and real_system(trial.protocol) else trial.runtime,
+            "real servers" if trial.runtime == "ray" and subject_of(trial.protocol).real else trial.runtime,
             f"seed {trial.seed}",
             f"{exact_duration(trial.duration)} of load",
             f"{clients}, {loop}",
@@ -154,7 +154,7 @@ def _share(value: float) -> str:
 def _liars(result: Result) -> Iterable[tuple[str, str]]:
     """More of them than the protocol is made for: a violation is then no mistake of its."""
     liars = {target for fault in result.faults if fault.kind == "byzantine" for target in fault.targets}
-    if liars and len(liars) > (most := load_family(result.protocol).liars(result.nodes)):
+    if liars and len(liars) > (most := subject_of(result.protocol).family.liars(result.nodes)):
         lied = f"{len(liars)} of {result.nodes} servers lied"
         yield "", f"{lied}, and {result.protocol} withstands {most or 'none'} at this cluster size"
 
@@ -202,7 +202,7 @@ def _stages(result: Result) -> Iterable[tuple[str, str]]:
         yield "", f"and {plural(more, 'more stage')}, which --json lists"
     if table.note:
         yield "", table.note
-    if result.stages and real_system(result.protocol) and any(_restarted(each, result) for each in result.faults):
+    if result.stages and subject_of(result.protocol).real and any(_restarted(each, result) for each in result.faults):
         yield "", "A crash lasts until the restarted server answers."
     if ramp := ramp_text(result):
         yield "ramp", ramp
@@ -254,7 +254,7 @@ def _rows(result: Result) -> Iterable[tuple[str, str]]:
         yield from result.spec.existing.rows()
     if result.spec.distance:
         yield "round trip", round_trips(result.spec.distance, [result.spec])
-        for note in notes(result.spec, load_family(result.protocol, result.mutant)):
+        for note in notes(result.spec, subject_of(result.protocol, result.mutant).family):
             yield "", note
     yield from (("placement", each) for each in sharing.cautions([("", [result])]))
     if result.spec.workload.preloaded:
@@ -271,7 +271,7 @@ def _rows(result: Result) -> Iterable[tuple[str, str]]:
     elif (longest := result.connecting.longest_s) is not None:
         first = plural(result.connecting.left_out, "request")
         yield "", f"this leaves out {first} of clients that were connecting, which took up to {duration(longest)}"
-    if is_program(result.protocol) and result.latency_s.max is None and counts.ok:
+    if subject_of(result.protocol).takes_bin and result.latency_s.max is None and counts.ok:
         yield "of successes", _quantiles(result.served_s)
     queue, response = result.queue_s.p99, result.latency_s.p99
     if queue is not None and response is not None and queue > 0.1 * response:
@@ -285,7 +285,7 @@ def _rows(result: Result) -> Iterable[tuple[str, str]]:
     rate = "-" if per_operation is None else f"{per_operation:.3g}"
     lost = result.messages.overflowed
     counted = result.messages.server + result.messages.client  # nobody counts those of a real system
-    if counted and (lost or not is_program(result.protocol)):
+    if counted and (lost or not subject_of(result.protocol).takes_bin):
         yield (
             "messages",
             f"{rate} between servers per operation "
@@ -299,7 +299,7 @@ def _rows(result: Result) -> Iterable[tuple[str, str]]:
             kinds[kind] = kinds.get(kind, 0) + 1
         listing = ", ".join(f"{kind} x{count}" if count > 1 else kind for kind, count in sorted(kinds.items()))
         changes = f"{result.leader_changes} change{'' if result.leader_changes == 1 else 's'} of leader"
-        known = not is_program(result.protocol) or ELECTED in result.coverage
+        known = not subject_of(result.protocol).takes_bin or ELECTED in result.coverage
         yield "faults", f"{len(result.faults)} fired: {listing}" + f"; {changes}" * known
         for note in sorted({fault.note for fault in result.faults if fault.note}):
             yield "", note
@@ -404,7 +404,7 @@ def print_summary(out: Console, result: Result, kept: str | None) -> None:
     if result.trace_hash is not None:
         out.print(_line("trace", f"{result.trace_hash} ({number(result.events)} events in {duration(result.took_s)})"))
     if kept is not None:
-        beside = [f"the log of each server in {LOGS}/"] * is_program(result.protocol)
+        beside = [f"the log of each server in {LOGS}/"] * subject_of(result.protocol).takes_bin
         beside += [f"the messages in {MESSAGES}"] * (Path(kept) / MESSAGES).is_file()
         out.print(_line("kept in", kept + f", with {' and '.join(beside)}" * bool(beside)))
     out.print(closing_line(result))

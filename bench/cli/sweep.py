@@ -318,9 +318,9 @@ def _script_help(script: str, path: Path) -> str:
 
 def _protocol_help(names: list[str]) -> str:
     """The help of a sweep without a script: what can be an axis."""
-    from ..plugins import protocol_of
+    from ..subject import protocol_of, subject_of
     from .axes import Subject
-    from .systems import TAKEN, is_system
+    from .systems import TAKEN
 
     subject, text = Subject(tuple(map(protocol_of, names))), click.get_current_context().make_formatter()
     text.write_usage(f"bench sweep {' '.join(names)}", "[OPTIONS] [AXIS=VALUE,VALUE]...")
@@ -330,7 +330,7 @@ def _protocol_help(names: list[str]) -> str:
             with text.section(f"Axes of {protocol}, with their defaults"):
                 text.write_dl([(f"{each.name}={each.default}", each.doc.replace("``", "")) for each in parameters])
     with text.section("Axes that are also options (see 'bench sweep --help')"):
-        real = any(map(is_system, subject.protocols))
+        real = any(subject_of(each).real for each in subject.protocols)
         axes = [name for name, option in subject.varied.items() if option in TAKEN or not real]
         text.write_text(", ".join(name for name in axes if not name.endswith("_s")))
     with text.section("Axes of faults"):

@@ -19,6 +19,7 @@ from ..bundle import families
 from ..errors import UsageError, nearest_name
 from ..faults.placeholders import FAULT, NONE
 from ..results.grid import UNUSED, axis_title, listed
+from ..subject import all_names, declares_family, protocol_of, subject_of
 from ..sweep import Options, Sweep, scripts
 from ..sweep.capacity import SEARCHES
 from ..sweep.faults import FaultAxes
@@ -27,10 +28,8 @@ from ..trial import Trial
 from ..trial.capacity import MAX, RATE
 from ..trial.params import format_value
 from ..trial.presets import axis_preset
-from ..trial.programs import is_program
 from . import programs
 from .axes import PROTOCOL, SEED, Subject, split
-from .systems import is_system
 from .trial_options import OPTIONS, arguments
 from .variants import FLAG, variants_of
 
@@ -42,7 +41,7 @@ TIMED = ("duration", "duration_s", "warmup", "warmup_s", "fault", "faults", "nem
 
 def is_protocol(name: str) -> bool:
     """Whether this is the name of a protocol or of a real system."""
-    return name in plugins.protocol_names() or is_program(name) or is_system(name)
+    return subject_of(name).installed
 
 
 def script_of(
@@ -77,10 +76,10 @@ def script_of(
             raise plugins.unknown_product(f"{what} script or protocol", text, ()) from None
         verb = "list sweeps" if what == "sweep" else "tune"
         stems = [script.path.stem for script in scripts.discover(what=what)]
-        known = {*stems, *plugins.protocol_names(), *plugins.real_names()}
+        known = {*stems, *all_names()}
         nearest = nearest_name(f"{what} script", text, known)
         raise UsageError(f"{nearest} ('bench {verb}' lists the scripts, and 'bench list' the protocols)") from None
-    return None if plugins.declares_family(path) else path
+    return None if declares_family(path) else path
 
 
 def script_faults(name: str, trial_options: Mapping[str, Any]) -> tuple[str, ...]:
@@ -145,13 +144,13 @@ def protocol_sweep(
     """
     if not names and not variants:
         raise UsageError("the list of protocols is empty: name at least one")
-    named = list(map(plugins.protocol_of, names))
+    named = list(map(protocol_of, names))
     labelled = variants_of(variants, named)
-    if not any(is_program(each.protocol) for each in labelled.values()):
+    if not any(subject_of(each.protocol).takes_bin for each in labelled.values()):
         named = programs.among(named, trial_options)
     protocols = (*named, *labelled)
     torture = bool(trial_options.get("torture"))
-    real = any(map(is_system, [*named, *(each.protocol for each in labelled.values())]))
+    real = any(subject_of(name).real for name in (*named, *(each.protocol for each in labelled.values())))
     runtime = _choose_runtime(options, torture and not real)
     subject = Subject(protocols, trial_options, runtime or "ray", variants=labelled).with_fault_axes(axes)
     subject.check_variants(axes)
@@ -163,7 +162,7 @@ def protocol_sweep(
 
     def trial(**point: Any) -> Trial:
         built = subject.trial(**point)
-        also_simulated = runtime is None and not (is_system(built.protocol) or is_program(built.protocol))
+        also_simulated = runtime is None and subject_of(built.protocol).simulated
         return msgspec.structs.replace(built, runtime="sim") if also_simulated else built
 
     def trial_for_seed(seed: int, **point: Any) -> Trial:
@@ -179,9 +178,10 @@ def protocol_sweep(
     if typed_names and scripts.named(typed_names[0]):
         typed_names.insert(0, "--protocol")
     typed_names += [word for text in variants for word in (FLAG, text)]
-    titles = [Path(trial_options.get("bin") or name).name if is_program(name) else name for name in named]
+    titles = [subject_of(name).title(trial_options) for name in named]
     titles += labelled
     fixed = arguments(dict(trial_options))
+    has_program = any(subject_of(each).takes_bin for each in distinct_protocols)
     sweep = Sweep(
         name="-".join(distinct_protocols),
         question=_question(titles, [name for name in setting_axes if len(set(grid[name]) - {UNUSED}) > 1], faults),
@@ -197,7 +197,7 @@ def protocol_sweep(
         + subject.reach(axes)
         + subject.notes(grid)
         + [f"Every trial had the fault '{fault}'." for fault in faults.faults if faults.grid]
-        + [programs.ALIKE] * (len(distinct_protocols) > 1 and any(map(is_program, distinct_protocols))),
+        + [programs.ALIKE] * (len(distinct_protocols) > 1 and has_program),
         command=shlex.join(
             ["bench", "sweep", *typed_names, *(f"{name}={text}" for name, text in axes.items()), *fixed]
         ),

@@ -13,9 +13,9 @@ from click.core import ParameterSource
 
 from ..errors import UsageError
 from ..faults.notation import parse_repeated
-from ..plugins import AKIN, protocol_names
+from ..plugins import AKIN
+from ..subject import subject_of
 from ..trial import Result, Trial, check_nodes
-from ..trial.mutation import load_family
 from ..trial.params import build_configs, parse_params
 from .build import GENERAL, NO_NEMESIS, RunOptions
 from .regions import server_count
@@ -34,15 +34,6 @@ TAKEN = (
 """The options of ``bench run`` that mean something to a real server; output is as of any run."""
 
 
-def is_system(name: str) -> bool:
-    """Whether that is a real system, and no protocol."""
-    if name in protocol_names():  # without importing the adapters of all systems
-        return False
-    from ..systems.registry import system_names
-
-    return name in system_names()
-
-
 def random_faults(nemesis: str | None, names: Iterable[str]) -> str | None:
     """What ``--nemesis`` asks for: where no kinds are named, those that each of these systems can be given."""
     if nemesis not in (GENERAL, ""):
@@ -51,15 +42,6 @@ def random_faults(nemesis: str | None, names: Iterable[str]) -> str | None:
     from ..systems.registry import description_of
 
     return ",".join(common_faults([description_of(name) for name in names]))
-
-
-def default_nodes(name: str) -> int:
-    """The number of servers that a protocol or a real system has without ``--nodes``."""
-    if not is_system(name):
-        return Trial(protocol=name).nodes
-    from ..systems.registry import description_of
-
-    return description_of(name).nodes
 
 
 def for_system(given: dict[str, Any]) -> dict[str, Any]:
@@ -83,7 +65,7 @@ def for_system(given: dict[str, Any]) -> dict[str, Any]:
         model = f", or run its model {AKIN[name]!r}" if name in AKIN else ""
         raise UsageError(f"{name} is a real server, which cannot be simulated: leave --runtime out{model}")
     nodes = server_count(given["nodes"], given.get("server_regions"))
-    nodes = default_nodes(given["protocol"]) if nodes is None else nodes
+    nodes = subject_of(given["protocol"]).default_nodes if nodes is None else nodes
     return {
         **given,
         "runtime": "ray",
@@ -95,14 +77,14 @@ def for_system(given: dict[str, Any]) -> dict[str, Any]:
 
 def for_program(options: RunOptions) -> RunOptions:
     """The options of ``make_trial``, whose defaults are those of protocols unless a real system would refuse them."""
-    if not is_system(options.protocol):
+    if not subject_of(options.protocol).real:
         return options
     from ..systems.registry import description_of
 
     system, nodes = description_of(options.protocol), server_count(options.nodes, options.server_regions)
     if nodes is None:
         try:
-            build_configs(load_family(options.protocol, None), {}, Trial(protocol="").nodes)
+            build_configs(subject_of(options.protocol).family, {}, Trial(protocol="").nodes)
         except UsageError:
             nodes = system.nodes
     return replace(options, nodes=nodes, nemesis=random_faults(options.nemesis, [options.protocol]))
@@ -116,7 +98,7 @@ def default_duration(given: dict[str, Any], nodes: int) -> str:
     if not starts and given["nemesis"] in (None, NO_NEMESIS):
         return DURATION
     check_nodes(nodes)
-    family = load_family(given["protocol"], None)
+    family = subject_of(given["protocol"]).family
     settings = build_configs(family, parse_params(family, given["param"]), nodes)[0]
     failover_s = description_of(given["protocol"]).failover_s(settings)
     needed = math.ceil(max(starts, default=failover_s) + failover_s + AFTER_S) if failover_s else 0

@@ -9,9 +9,9 @@ from typing import Any
 
 from protocols.family import Family
 
-from .. import plugins
 from ..bundle import families
 from ..errors import UsageError, unknown_name
+from ..subject import protocol_of
 from ..tune import Study, StudyResult, TuneOptions
 from ..tune.runtimes import RUNTIMES
 from ..tune.scripts import load
@@ -66,7 +66,7 @@ def of_protocols(
         runtime, sampler = runtime or before.runtime, sampler or before.sampler
     if runtime and runtime not in RUNTIMES:
         raise unknown_name("runtime", runtime, RUNTIMES)
-    protocols = programs.among(list(dict.fromkeys(map(plugins.protocol_of, names))), trial_options)
+    protocols = programs.among(list(dict.fromkeys(map(protocol_of, names))), trial_options)
     typed = [families.typed(name.name) if isinstance(name, Family) else str(name) for name in names]
     goal, sampler = bool(options.want), sampler or default
     return study_of(typed, protocols, options.settings, trial_options, runtime or "ray", goal, options.across, sampler)

@@ -7,9 +7,9 @@ import shlex
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
-from .. import plugins
 from ..errors import UsageError
 from ..literal import printable
+from ..subject import protocol_of
 from . import programs
 
 FLAG = "--variant"
@@ -59,7 +59,7 @@ class Variant:
             if name in settings:
                 raise UsageError(f"{name} is given twice in the variant {label}: leave one out")
             settings[name] = value
-        return cls(label, plugins.protocol_of(protocol), settings, protocol)
+        return cls(label, protocol_of(protocol), settings, protocol)
 
     @property
     def text(self) -> str:

@@ -13,13 +13,12 @@ from ..console import Console
 from ..hunt.blame import needed_faults
 from ..literal import one_line
 from ..run import run_trial
+from ..subject import subject_of
 from ..trial import Result
-from ..trial.programs import is_program
 from ..trial.promises import NO_SERVER_EXIT
 from ..trial.record import RunRecord, moment
 from .build import RunOptions
 from .command import command_of
-from .systems import is_system
 
 COLUMNS = 7
 """Nodes that fit side by side in a terminal."""
@@ -70,7 +69,7 @@ def print_violation(
         return
     if folder is not None and result.runtime == "sim":
         out.print(_command("replay with", f"bench replay {shlex.quote(str(folder))}"))
-    if folder is not None and not (is_system(result.protocol) or is_program(result.protocol)):
+    if folder is not None and subject_of(result.protocol).simulated:
         out.print(_command("shrink with", f"bench shrink {shlex.quote(str(folder))}"))
     out.print(_command("run again with", command_of(result.spec, typed, address)))
     if folder is not None:

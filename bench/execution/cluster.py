@@ -11,12 +11,12 @@ from protocols.registry import MODULES
 
 from ..bundle.contents import collect
 from ..errors import HarnessError
-from ..plugins import protocol_names
 from ..runtime import ownray
 from ..runtime.address import not_connected
 from ..runtime.embedded import unbroken
 from ..runtime.joining import join
 from ..runtime.sending import SIMULATION, Sender
+from ..subject import subject_of
 from ..trial import Trial
 
 
@@ -84,16 +84,15 @@ def check_simulation(sender: Sender) -> None:
 
 def check_live(address: str | None, trials: Iterable[Trial]) -> None:
     """Raise :class:`UsageError` if a machine cannot run the nodes of these trials, which the driver measures."""
-    from .. import run
 
     trials = list(trials)
-    protocols = {trial.protocol for trial in trials}.intersection(protocol_names())
+    protocols = {trial.protocol for trial in trials if subject_of(trial.protocol).simulated}
     if protocols and has_cluster(address):
         bundle = collect(protocols)
         built_in = [MODULES[name] for name in protocols if name not in bundle.protocols]
         with connected(address):
             Sender(bundle).check(modules=["bench.runtime.ray.node.host", *built_in])
-    real = [trial for trial in trials if run.starts_servers(trial)]
+    real = [trial for trial in trials if subject_of(trial.protocol).starts_servers(trial)]
     if real and (address is not None or (protocols and has_cluster(None))):
         from ..systems.driver.ahead import check_cluster
 

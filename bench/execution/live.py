@@ -12,6 +12,8 @@ from .. import run
 from ..assessment.assess import failed, with_floor
 from ..errors import HarnessError
 from ..runtime.calibration import keep
+from ..subject import subject_of
+from ..subject.actors import floor_of
 from ..trial import Floor, Result, Trial
 from .cluster import has_cluster
 from .executor import Done, Lost
@@ -28,12 +30,12 @@ MOST_DEATHS = 3
 
 def needs_ray(address: str | None, trials: Iterable[Trial]) -> bool:
     """Whether one of them does: the members of a real system are started by this process, where no cluster is named."""
-    return address is not None or any(run.real_system(trial.protocol) is None for trial in trials)
+    return address is not None or any(subject_of(trial.protocol).on_actors for trial in trials)
 
 
 def run_granted(session: RaySession, trial: Trial, entry: str, granted: Sequence[str], floor: Floor | None) -> Result:
     """Run a trial on CPUs that another process has reserved, and beside the floor that it has measured."""
-    with session.holding(session.demand(trial), granted):
+    with session.holding(subject_of(trial.protocol).demand(trial), granted):
         if floor is not None:
             session.use_floor(floor)
         result = run_one(trial, entry, session=session)
@@ -134,7 +136,7 @@ class LiveTrials(Here):
 
     def _reserved(self, trial: Trial) -> Result:
         session = self.session
-        with session.holding(session.demand(trial)):
+        with session.holding(subject_of(trial.protocol).demand(trial)):
             try:
                 result = self._measured(trial)
             except HarnessError as error:
@@ -146,7 +148,7 @@ class LiveTrials(Here):
             return result
 
     def _measured(self, trial: Trial) -> Result:
-        first = not self.session.pool.count and run.real_system(trial.protocol) is None
+        first = not self.session.pool.count and subject_of(trial.protocol).on_actors
         if first:
             self._progress("starting the actors")
             self.session.prepare_for(trial)
@@ -161,9 +163,9 @@ class LiveTrials(Here):
 
     def floor(self, trial: Trial) -> Floor | None:
         """The floor for a trial's links; None if it is skipped, and for a real system, which has links of its own."""
-        if not self._wants_floor or run.real_system(trial.protocol) is not None:
+        if not self._wants_floor or not subject_of(trial.protocol).on_actors:
             return None
-        floor = run.floor_of(self.session, trial, progress=self._progress)
+        floor = floor_of(self.session, trial, progress=self._progress)
         if self.address is None:
             keep(floor)
         return floor

@@ -23,6 +23,7 @@ from ..errors import HarnessError, UsageError
 from ..hidden import remember
 from ..runtime import gcs, receiving
 from ..runtime.joining import join
+from ..subject import subject_of
 from ..trial import Floor, Trial
 from ..trial.demand import NOTHING, Demand
 from ..trial.programs import hidden_values
@@ -139,9 +140,13 @@ def _differences(one: Sequence[str], other: Sequence[str]) -> int:
     return sum(map(abs, counts.values()))
 
 
+def _demand(trial: Trial) -> Demand:
+    return subject_of(trial.protocol).demand(trial)
+
+
 def _floor_key(trial: Trial) -> tuple[str, bool]:
     """What the floor of a trial depends on."""
-    return trial.link, run.real_system(trial.protocol) is None
+    return trial.link, subject_of(trial.protocol).on_actors
 
 
 class Lanes(Executor):
@@ -189,7 +194,7 @@ class Lanes(Executor):
     def submit(self, tag: Tag, trial: bytes) -> None:
         """See :class:`Executor`. Trials start in :meth:`collect`."""
         decoded = msgspec.json.decode(trial, type=Trial)
-        demand = NOTHING if self._trials is None else self._trials.session.demand(decoded)
+        demand = NOTHING if self._trials is None else _demand(decoded)
         self._waiting.append(_Job(tag, decoded, demand))
 
     def _following(self) -> list[_Job]:
@@ -371,7 +376,7 @@ class Live(Executor):
         session = self._trials.session
         if not run.session_alive(session) or way_to(self._trials) is None:  # collect deals with a Ray that has died
             return 1
-        smallest = min(len(session.demand(trial)) for trial in self._samples)
+        smallest = min(len(_demand(trial)) for trial in self._samples)
         return max(1, min(self._most, session.reservations.cpus() // smallest))
 
     def submit(self, tag: Tag, trial: bytes) -> None:
@@ -391,7 +396,7 @@ class Live(Executor):
         asked, session = min(self._most, 1 + self.wanted), self._trials.session
         if asked < 2 or way_to(self._trials) is None:
             return False
-        return session.reservations.room_for_several(session.demand(trial), asked)
+        return session.reservations.room_for_several(_demand(trial), asked)
 
     def collect(self, timeout_s: float) -> list[Done]:
         """See :class:`Executor`."""
@@ -460,6 +465,6 @@ def choose_live(
     if apart := [trial for trial in samples if trial.machine_per_server]:
         with ExitStack() as failing:  # find out now, and not when the largest cell has its turn
             failing.callback(trials.close)
-            with trials.session.holding(trials.session.demand(max(apart, key=lambda trial: trial.nodes))):
+            with trials.session.holding(_demand(max(apart, key=lambda trial: trial.nodes))):
                 failing.pop_all()
     return Live(trials, jobs, bundle, samples)

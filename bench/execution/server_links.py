@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING, Literal
 
 import msgspec
 
-from .. import run
 from ..errors import UsageError
+from ..subject import subject_of
 from ..trial import Trial
 from .cluster import connected, has_cluster
 from .live import needs_ray
@@ -26,7 +26,7 @@ def same_links(samples: Sequence[Trial], address: str | None) -> Callable[[Trial
     Raises:
         UsageError: the machines do not allow what one of them needs.
     """
-    real = [trial for trial in samples if run.starts_servers(trial)]
+    real = [trial for trial in samples if subject_of(trial.protocol).starts_servers(trial)]
     if not real:
         return None
     from ..systems.driver import ahead
@@ -38,7 +38,7 @@ def same_links(samples: Sequence[Trial], address: str | None) -> Callable[[Trial
             machines = ahead.connected_machines()
         found = [ahead.links_of(trial, machines) for trial in real]
     for trial, each in zip(real, found, strict=True):
-        if each and each.obstacle and _installed(trial):
+        if each and each.obstacle and subject_of(trial.protocol).missing() is None:
             raise UsageError(f"{trial.protocol} cannot run as asked: {each.obstacle}")
     if len({trial.link for trial in samples}) > 1:
         return None
@@ -50,16 +50,11 @@ def same_links(samples: Sequence[Trial], address: str | None) -> Callable[[Trial
     return None
 
 
-def _installed(trial: Trial) -> bool:
-    system = run.real_system(trial.protocol)
-    return system is not None and system.missing() is None
-
-
 def _with_link(link: Literal["packets", "proxy"], machines: Machines | None, trial: Trial) -> Trial:
     """The trial with that link, if it can have it."""
     from ..systems.driver import ahead
 
-    if not run.starts_servers(trial):
+    if not subject_of(trial.protocol).starts_servers(trial):
         return trial
     changed = msgspec.structs.replace(trial, link=link)
     if (then := ahead.links_of(changed, machines)) is None or then.obstacle:

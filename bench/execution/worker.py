@@ -20,10 +20,9 @@ from ..bundle.contents import Bundle, collect
 from ..bundle.functions import find
 from ..errors import UsageError
 from ..results.evidence import files_of
-from ..run import binaries_of
 from ..runtime import receiving
+from ..subject import subject_of
 from ..trial import Result, Trial
-from ..trial.programs import is_program
 from ..trial.record import RunRecord
 
 ENTRY = "bench.run:run_trial"
@@ -46,8 +45,9 @@ def bundle_of(entry: str, trials: Iterable[Trial] = (), scripts_of: Iterable[Cal
     runs, _, measure = entry.partition(THEN)
     trials = list(trials)
     names = {name for trial in trials for name in (trial.protocol, *trial.measure)}
-    programs = (trial.params for trial in trials if is_program(trial.protocol))
-    binaries = [] if runs == COMPUTED else [file for trial in trials for file in binaries_of(trial)]
+    programs = (trial.params for trial in trials if subject_of(trial.protocol).takes_bin)
+    started = () if runs == COMPUTED else trials
+    binaries = [file for trial in started for file in subject_of(trial.protocol).binaries(trial)]
     return collect(names, [measure] if measure else [], [runs.partition(":")[0]], scripts_of, programs, binaries)
 
 

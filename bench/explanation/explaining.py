@@ -11,12 +11,11 @@ from ..bundle import families
 from ..errors import UsageError
 from ..metrics.sustained import overloaded
 from ..metrics.utilization import BUSY
-from ..plugins import owner_of, protocol_names, real_names
 from ..results.histories import same_run
 from ..results.result import SweepResult
+from ..subject import owner_of, subject_of
 from ..summary.cells import Group, conditions_of, groups_of, leading
 from ..trial import Result, Trial
-from ..trial.programs import is_program
 from ..units import exact_duration, listed, plural
 from .elections import Election
 from .following import Followed, as_simulated, follow
@@ -39,10 +38,11 @@ def check_explainable(trials: Iterable[Trial]) -> None:
     for trial in trials:
         if not trial.protocol:
             raise UsageError("--explain needs simulated requests, but this sweep computes its cells: leave it out")
-        if trial.protocol in protocol_names() and not is_program(trial.protocol):
+        subject = subject_of(trial.protocol)
+        if subject.simulated:
             continue
-        if is_program(trial.protocol) or trial.protocol in real_names():
-            what = "a program" if is_program(trial.protocol) else f"{trial.protocol}, a real server"
+        if subject.installed:
+            what = subject.noun if subject.takes_bin else f"{subject.name}, {subject.noun}"
             raise UsageError(f"--explain follows requests in the simulator, which cannot run {what}: leave it out")
         if trial.runtime == "sim":
             advice = "install its plug-in, or leave --explain out"

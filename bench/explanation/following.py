@@ -20,8 +20,8 @@ from ..runtime.sim.causes import Served
 from ..runtime.sim.paths import Path
 from ..runtime.sim.run import Simulation, infrequent_gc
 from ..runtime.sim.sends import SendsWorld
+from ..subject import subject_of
 from ..trial import Result, Trial
-from ..trial.mutation import load_family
 from ..trial.programs import server_names
 from ..units import seconds
 from .elections import Election, elections
@@ -70,7 +70,7 @@ def as_simulated(trial: Trial) -> Trial:
     faults = trial.faults
     if trial.nemesis is not None:
         drawn = generate(trial.nemesis, trial.seed, trial.duration, server_names(trial), "ray")
-        faults += tuple(admitted(drawn, load_family(trial.protocol).excludes))
+        faults += tuple(admitted(drawn, subject_of(trial.protocol).family.excludes))
     return msgspec.structs.replace(
         trial.at_distance(0), runtime="sim", link="tcp", trace=False, faults=faults, nemesis=None
     )

@@ -14,8 +14,8 @@ from ..faults.excluding import ONE_WAY, admitted, names_of
 from ..faults.nemesis import generate
 from ..faults.spec import AnyFault, Crash
 from ..run import run_checks
+from ..subject import subject_of
 from ..trial import Result, Trial
-from ..trial.mutation import load_family
 
 
 class _Harsh(NamedTuple):
@@ -75,7 +75,7 @@ def _schedule(trial: Trial) -> tuple[AnyFault, ...]:
         return trial.faults
     servers = [f"n{number + 1}" for number in range(trial.nodes)]
     drawn = generate(trial.nemesis, trial.seed, trial.duration, servers, "sim")
-    return (*trial.faults, *admitted(drawn, load_family(trial.protocol).excludes))
+    return (*trial.faults, *admitted(drawn, subject_of(trial.protocol).family.excludes))
 
 
 def _passes(trial: Trial) -> bool:

@@ -41,8 +41,9 @@ from ..history import OK
 from ..platforms import usable_cores
 from ..provenance import provenance
 from ..run import run_checks
+from ..subject import subject_of
 from ..trial import Trial
-from ..trial.mutation import changed_lines, load_family
+from ..trial.mutation import changed_lines
 from ..trial.torture import torture
 from ..units import plural
 
@@ -254,7 +255,7 @@ def matrix(protocol: str, names: tuple[str, ...], limit: int, jobs: int, say: An
     with the same parameters is not live either: then the search goes on.
     """
     rows = []
-    for mutant in load_family(protocol).mutants:
+    for mutant in subject_of(protocol).family.mutants:
         if names and mutant.name not in names:
             continue
         began = time.monotonic()
@@ -331,12 +332,12 @@ def main(
     """Run PROTOCOL under the full nemesis (torture), with many seeds."""
     earlier: dict[str, Any] | None = None
     try:
-        load_family(protocol)
+        subject_of(protocol).load()
         if resume:
             earlier = read_earlier(protocol, path)
             first = earlier["seeds"][1] + 1
         for name in mutants:
-            load_family(protocol, name)
+            subject_of(protocol, name).load()
     except UsageError as error:
         click.echo(f"bench: {error}", err=True)
         raise SystemExit(EXIT_USAGE) from None

@@ -14,9 +14,9 @@ from itertools import zip_longest
 import msgspec
 
 from ..bundle import families
-from ..plugins import protocol_of
 from ..run import prepare
 from ..runtime.sim.run import simulate
+from ..subject import protocol_of
 from ..trial import Trial
 from ..trial.record import TraceEvent
 from ..units import exact_duration

@@ -19,7 +19,7 @@ from protocols.registry import MODULES
 
 from ..atomic import write_file
 from ..errors import EXIT_USAGE, EXIT_VALID, EXIT_VIOLATION, UsageError
-from ..trial.mutation import load_family
+from ..subject import subject_of
 from .campaign import judge, judge_real
 from .mutant_scenarios import has_scenario, scenario_works, write_scenario
 
@@ -136,7 +136,7 @@ def renew(protocol: str, mutants: Iterable[Mutant], limit: int, rare: bool = Fal
 def main(protocols: tuple[str, ...], limit: int, rare: bool, unnoted: bool) -> None:
     """Renew the noted seed and the scenario of each mutant of PROTOCOLS where they no longer catch it."""
     try:
-        families = {name: load_family(name) for name in protocols or MODULES}
+        families = {name: subject_of(name).family for name in protocols or MODULES}
     except UsageError as error:
         click.echo(f"bench: {error}", err=True)
         raise SystemExit(EXIT_USAGE) from None

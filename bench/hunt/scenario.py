@@ -23,9 +23,8 @@ from ..errors import UsageError
 from ..faults.notation import format_fault, format_latency
 from ..faults.repeats import parse_faults
 from ..network.latency import Constant, Empirical, parse_latency
-from ..plugins import protocol_of
+from ..subject import protocol_of, subject_of
 from ..trial import Trial
-from ..trial.mutation import load_family
 from ..trial.params import format_value, parse_params
 from ..units import exact_duration, parse_duration
 from ..workload.script import format_call, parse_call
@@ -71,7 +70,7 @@ class Scenario:
             UsageError: a field of the scenario is invalid.
         """
         protocol = protocol_of(self.protocol)
-        family = load_family(protocol, self.mutant)
+        family = subject_of(protocol, self.mutant).family
         params = parse_params(family, [f"{name}={value}" for name, value in self.params.items()])
         fields = dict(self.more)
         workload = {**fields.pop("workload", {}), "clients": self.clients}
@@ -114,7 +113,7 @@ class Scenario:
         from ..checkers.verdict import Verdict
         from .shrink.untimed import Schedule
 
-        family = load_family(protocol_of(self.protocol), self.mutant)
+        family = subject_of(protocol_of(self.protocol), self.mutant).family
         steps = parse_steps(self.steps.splitlines(), family)
         return Schedule(self.trial(), steps, Verdict(name=self.fails, verdict="invalid"), self.seed is not None)
 

@@ -92,8 +92,7 @@ def make_trial(protocol: str | Path | Family, **options: Any) -> Trial:
         UsageError: an option or its value does not exist; the nearest is named.
     """
     from ..cli.build import RunOptions, build_trial
-    from ..plugins import protocol_names, protocol_of
-    from ..trial.programs import is_program
+    from ..subject import protocol_of, subject_of
 
     protocol = protocol_of(protocol)
     known = {field.name for field in fields(RunOptions)}
@@ -102,8 +101,8 @@ def make_trial(protocol: str | Path | Family, **options: Any) -> Trial:
         if name not in known:
             raise unknown_name("option", name, sorted(known))
         written[name] = as_typed(name, value)
-    given = RunOptions(protocol=protocol, **({"runtime": "ray"} if is_program(protocol) else {}) | written)
-    if protocol not in protocol_names():
+    given = RunOptions(protocol=protocol, **({"runtime": "ray"} if subject_of(protocol).takes_bin else {}) | written)
+    if subject_of(protocol).real:
         from ..cli.systems import for_program
 
         given = for_program(given)
@@ -142,8 +141,8 @@ def run_trial(
         UsageError: the trial is invalid.
         HarnessError: the harness failed.
     """
-    from ..plugins import protocol_of
     from ..run import run_trial as run
+    from ..subject import protocol_of
     from ..trial import Trial
 
     if not isinstance(protocol, Trial):
@@ -178,15 +177,14 @@ def run_trial(
 
 def _as_the_command(protocol: str, options: dict[str, Any]) -> dict[str, Any]:
     """The options, with the defaults of ``bench run`` for a real system where no runtime is given."""
-    from ..plugins import protocol_names
+    from ..subject import subject_of
 
-    if "runtime" in options or protocol in protocol_names():
+    if "runtime" in options or not subject_of(protocol).real:
         return options
     from ..cli.build import RunOptions
-    from ..cli.systems import for_system, is_system
+    from ..cli.systems import for_system
+    from ..subject import subject_of
 
-    if not is_system(protocol):
-        return options
     given = vars(RunOptions(protocol=protocol))
     for name, value in options.items():
         if name not in given:

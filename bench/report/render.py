@@ -23,9 +23,9 @@ from ..results.grid import listed
 from ..results.hosts import hosts_of
 from ..results.result import Conclusion, Panel, SweepResult
 from ..results.store import Description, Row, left_out
+from ..subject import title_of
 from ..summary import summarize
 from ..trial import Result
-from ..trial.programs import subject
 from ..units import plural
 from .benchmark.disturbance import count_disturbed
 from .earlier_answers import OF_THE_SUMMARY
@@ -141,7 +141,7 @@ def single(result: Result, folder: Path) -> SweepResult:
     nodes = f"{result.nodes} node{'s' if result.nodes > 1 else ''}"
     description = Description(
         name=result.protocol,
-        question=f"One trial of {subject(result.spec)} on {nodes}, seed {result.seed}",
+        question=f"One trial of {title_of(result.spec)} on {nodes}, seed {result.seed}",
         points=(point,),
         stated=result.stated,
         code_version=code,

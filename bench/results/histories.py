@@ -13,7 +13,7 @@ from ..history import History
 from ..history.frame import history_frame
 from ..history.storage import read_history
 from ..metrics.requests import requests_behind
-from ..plugins import owner_of
+from ..subject import owner_of
 from ..trial import Result
 from ..trial.regions import client_regions
 from . import evidence

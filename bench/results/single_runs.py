@@ -19,7 +19,7 @@ from ..errors import UsageError, unknown_name
 from ..files.text import json_text
 from ..history import History
 from ..limits import LimitExceeded
-from ..plugins import owner_of
+from ..subject import owner_of
 from ..trial import SCHEMA_VERSION, Result, Trial
 from ..trial.void import stored_cause
 from ..uris import is_uri, redacted

@@ -13,8 +13,8 @@ from ..errors import UsageError
 from ..faults.notation import format_fault, format_latency
 from ..network.latency import Empirical
 from ..network.placement import in_turn, placed, region_lists
+from ..subject import subject_of
 from ..trial import Trial
-from ..trial.mutation import load_family
 from ..trial.params import build_configs
 from ..units import exact_duration, parse_duration, seconds
 from .grid import UNUSED, frozen
@@ -75,7 +75,7 @@ def condition_names() -> set[str]:
 
 def _defaults(trial: Trial) -> dict[str, Any]:
     try:
-        configs = build_configs(load_family(trial.protocol), {}, trial.nodes)
+        configs = build_configs(subject_of(trial.protocol).family, {}, trial.nodes)
     except UsageError:  # the protocol is not installed, and opening a stored sweep never runs a file that it names
         return {}
     return {name: value for config in configs for name, value in msgspec.structs.asdict(config).items()}

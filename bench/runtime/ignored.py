@@ -17,7 +17,7 @@ from ..faults.notation import format_fault, tag_of
 from ..faults.spec import LossyLink
 from ..network.latency import Constant
 from ..trial import Trial
-from ..trial.programs import ProgramSettings, is_program, settings_of, subject
+from ..trial.programs import ProgramSettings, file_name, runs_program, settings_of
 from ..workload.loads import REGISTER, kind_of, served
 from ..workload.maelstrom import KINDS, LIN_KV, PREFIX
 
@@ -290,14 +290,14 @@ def _is_set(trial: Trial, field: str) -> bool:
     path = field.split(".")
     if path[0] == "params":
         default = getattr(ProgramSettings(), path[1])
-        return is_program(trial.protocol) and trial.params.get(path[1], default) != default
+        return runs_program(trial) and trial.params.get(path[1], default) != default
     return bool(reduce(getattr, path, trial) != reduce(getattr, path, Trial(protocol="")))
 
 
 def warnings_for(setup: Setup) -> tuple[str, ...]:
     """A warning for each setting of the trial that does not do all that it says."""
-    program = is_program(setup.trial.protocol)
-    who = f"the program {subject(setup.trial)}" if program else setup.trial.protocol
+    program = runs_program(setup.trial)
+    who = f"the program {file_name(setup.trial.params)}" if program else setup.trial.protocol
     of_protocol = {field: (RULES[field][0], rule) for field, rule in PROTOCOL_RULES.items()}
     rules = RULES if program or setup.system is not None else of_protocol
     return tuple(

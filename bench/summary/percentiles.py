@@ -14,8 +14,8 @@ from ..metrics.catalog import LATENCY_COLUMNS
 from ..metrics.latency import rank_of, requests_needed
 from ..results.figure import figure_of
 from ..stats.significance import ALPHA
+from ..subject import subject_of
 from ..trial import LatencyHistogram, Result
-from ..trial.mutation import load_family
 from ..workload.loads import kind_of
 
 
@@ -88,7 +88,7 @@ def histograms_of(trial: Result, kind: str) -> Sequence[LatencyHistogram]:
     if not kind or trial.latency_by_kind.keys() == {kind}:
         return trial.histograms
     try:
-        reads = {"read", *kind_of(trial.spec.workload, load_family(trial.protocol)).reads}
+        reads = {"read", *kind_of(trial.spec.workload, subject_of(trial.protocol).family).reads}
     except UsageError:  # the protocol of a stored run may not be installed
         return ()
     by_kind: dict[str, list[LatencyHistogram]] = {}

@@ -9,15 +9,15 @@ from typing import NamedTuple
 from protocols.family import Family
 from protocols.risks import CRASH, FAILOVER, SEVERAL_CRASHES, Happened
 
-from ..assessment.judgement import LINEARIZABLE
 from ..checkers.harm import done
+from ..checkers.table import LINEARIZABLE
 from ..checkers.transactions import levels
 from ..checkers.weak import lattice
 from ..errors import UsageError
 from ..results.decision import Risk
 from ..results.grid import axis_title
+from ..subject import subject_of
 from ..trial import Result, claims
-from ..trial.mutation import load_family
 from .cells import Group
 
 STALE = "stale_reads"
@@ -96,7 +96,7 @@ def harm_promises(trials: Sequence[Result]) -> dict[str, str]:
     ran = [each for each in trials if each.protocol and each.error is None]
     if not ran or (promises := _promises(Group({}, "", tuple(ran)))) is None:
         return {}
-    trial, family = ran[0].spec, load_family(ran[0].spec.protocol)
+    trial, family = ran[0].spec, subject_of(ran[0].spec.protocol).family
     allowed = at_risk = claims.allowed(trial, family)
     if all(each.happened is not None for each in ran):
         happened = {risk for each in ran for risk in each.happened or ()}
@@ -155,7 +155,7 @@ def _promises(group: Group) -> _Promises | None:
         return None
     trial = group.trials[0].spec
     try:
-        family = load_family(trial.protocol)
+        family = subject_of(trial.protocol).family
         promised, reads = claims.promised(trial, family), claims.reads(trial, family)
         by_event = [claims.allowed(trial, family, happened) for happened in _situations(family)]
         crashes = claims.tolerated_crashes(trial, family)

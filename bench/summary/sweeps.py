@@ -16,9 +16,9 @@ from ..results.decision import Ruling
 from ..results.fault_phases import LOSS
 from ..results.result import SweepResult
 from ..stats.contest import DECIDED, EQUAL, UNDECIDED, Form
+from ..subject import subject_of
 from ..trial import Result
 from ..trial.capacity import CAPACITY
-from ..trial.mutation import load_family
 from ..workload.loads import kind_of
 from .cells import Group, conditions_of, groups_of, leading, settings_of, split_by
 from .choice import Decision, decide
@@ -274,7 +274,7 @@ def _workload_metrics(trials: Sequence[Result]) -> list[str]:
     """Return the measured metrics by which the workload asks to be ranked, if all trials agree on them."""
     specs = {(each.protocol, each.spec.workload.kind): each.spec for each in trials}.values()
     try:
-        declared = {kind_of(spec.workload, load_family(spec.protocol)).ranked_by for spec in specs}
+        declared = {kind_of(spec.workload, subject_of(spec.protocol).family).ranked_by for spec in specs}
     except UsageError:  # the protocol of a stored run may not be installed
         return []
     return [name for name in declared.pop() if any(map(measure(name).read, trials))] if len(declared) == 1 else []

@@ -28,6 +28,7 @@ from ..platforms import usable_cores
 from ..results.grid import Cell, Point, listed, same
 from ..results.store import Search
 from ..stats.knee import KneeSearch, rounded
+from ..subject import subject_of
 from ..summary.goals import Goal
 from ..summary.metrics import counts
 from ..trial import Result
@@ -35,7 +36,6 @@ from ..trial.capacity import HEADROOM, MAX, RATE, Capacity
 from ..trial.connections import queueing
 from ..trial.durations import round_trip_s
 from ..trial.in_flight import in_flight
-from ..trial.mutation import load_family
 from .generators import Generators, more_generators, with_added
 from .plan import CellJob
 from .probes import bounds_of, sustained
@@ -173,7 +173,7 @@ class _Search:
         trial = failed.spec
         limit = bottleneck(failed, held, round_trip_s(trial), usable_cores())
         if limit == IN_FLIGHT:
-            allowed = in_flight(trial, load_family(trial.protocol, trial.mutant))
+            allowed = in_flight(trial, subject_of(trial.protocol, trial.mutant).family)
             return limit, f"at most {allowed.most:,} may be in flight, {allowed.reason}"
         if limit == GENERATOR:
             saturated = generator_saturated(failed)

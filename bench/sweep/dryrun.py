@@ -24,11 +24,11 @@ if TYPE_CHECKING:
 
 def dry_run(sweep: Sweep, options: Options) -> None:
     """Print the cells, their number and about how long they will take."""
-    from ..run import own_commands
+    from ..subject import subject_of
 
     sweep, options = settled(sweep, options)
     cells, options, skipped = sweep._plan(options)
-    commands = {cell.label: own_commands(cell.template) for cell in cells}
+    commands = {cell.label: subject_of(cell.template.protocol).commands(cell.template) for cell in cells}
     seeds, live = options.seeds or 0, options.live or 0
     precision = sweep._precision(options)
     if precision is not None and seeds:

@@ -19,7 +19,7 @@ from ..faults.placeholders import FAULT, check_placeholders, faults_at, fills, p
 from ..faults.repeats import parse_faults
 from ..results.grid import UNUSED, Build, Cell, Point, describe, resolve, split
 from ..results.own import OVER_AXES
-from ..run import check_schedule
+from ..subject import subject_of
 from ..trial import Trial
 
 
@@ -36,7 +36,7 @@ def with_faults(build: Build, texts: Sequence[str]) -> Build:
     def faulty(*seed: int, **point: Any) -> Trial:
         trial = build(*seed, **point)
         faults = parse_faults(texts, trial.duration)
-        check_schedule(trial, faults, remedy="give an earlier time")
+        subject_of(trial.protocol, trial.mutant).check_schedule(trial, faults, remedy="give an earlier time")
         return msgspec.structs.replace(trial, faults=(*trial.faults, *faults))
 
     return faulty

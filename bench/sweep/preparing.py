@@ -7,7 +7,6 @@ from collections.abc import Sequence
 from datetime import datetime
 from pathlib import Path
 
-from ..bundle.systems import KNOWN
 from ..errors import HarnessError, Refused, UsageError
 from ..execution.preloads import simulated_preload_s, without_long_preload
 from ..execution.runner import estimate_live_s
@@ -19,8 +18,8 @@ from ..results.files import check_ours
 from ..results.grid import Cell, Point
 from ..results.mirror import shown
 from ..results.store import RunFolder
+from ..subject import subject_of
 from ..trial.claims import stated
-from ..trial.mutation import load_family
 
 GOLDEN = 0.6180339887
 ESTIMATE_S = 3.0
@@ -30,7 +29,7 @@ ESTIMATE_S = 3.0
 def stated_by(cells: Sequence[Cell]) -> list[str]:
     """What the protocols of these cells require a report to say, each sentence once."""
     trials = [cell.template for cell in cells if cell.template.protocol]
-    families = {name: load_family(name) for name in {trial.protocol for trial in trials}}
+    families = {name: subject_of(name).family for name in {trial.protocol for trial in trials}}
     return list(dict.fromkeys(each for trial in trials for each in stated(trial, families[trial.protocol])))
 
 
@@ -96,26 +95,22 @@ def check_resumed(folder: Path | None, name: str, fixed: str) -> None:
 
 def check_installed(cells: Sequence[Cell]) -> None:
     """Raise :class:`UsageError` if a user's own server cannot run, or if no cell's server is installed."""
-    from ..run import check_own_system, real_system
-
-    if own := [cell for cell in cells if cell.template.protocol in KNOWN]:
-        for cell in own:
-            check_own_system(cell.template)
+    subjects = {name: subject_of(name) for name in dict.fromkeys(cell.template.protocol for cell in cells)}
+    if own := [cell.template for cell in cells if subjects[cell.template.protocol].previews]:
+        for trial in own:
+            subjects[trial.protocol].check_start(trial)
         return
-    systems = [real_system(name) for name in dict.fromkeys(cell.template.protocol for cell in cells)]
-    reasons = [reason for system in systems if system is not None and (reason := system.missing())]
-    if len(reasons) == len(systems):
+    reasons = [reason for subject in subjects.values() if (reason := subject.missing())]
+    if len(reasons) == len(subjects):
         raise UsageError("; ".join(dict.fromkeys(reasons)))
 
 
 def check_rights(cells: Sequence[Cell]) -> None:
     """Raise :class:`UsageError` if a real system is to lose power, and cannot here."""
-    from ..run import real_system
-
     for cell in cells:
         trial = cell.template
         kinds = {*map(tag_of, trial.faults), *(trial.nemesis.kinds if trial.nemesis else ())}
-        if not kinds.isdisjoint(("power-loss", "zone-loss")) and real_system(trial.protocol) is not None:
+        if not kinds.isdisjoint(("power-loss", "zone-loss")) and subject_of(trial.protocol).real:
             from ..systems.processes import disks
 
             if reason := disks.missing():

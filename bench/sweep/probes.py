@@ -11,12 +11,12 @@ import msgspec
 
 from ..faults.load import injected
 from ..metrics.sustained import MOST_UNSERVED, why_not_sustained
+from ..subject import subject_of
 from ..summary.goals import Goal
 from ..summary.metrics import THROUGHPUT, UNSERVED
 from ..trial import Result, Trial
 from ..trial.capacity import CAPACITY, MAX, RATE
 from ..trial.durations import durations, round_trip_s
-from ..trial.mutation import load_family
 from ..trial.timing import rounded_up, work_s
 from ..units import nanoseconds
 
@@ -72,7 +72,7 @@ def _least_s(trial: Trial, runtime: str) -> float:
 
 def _work_s(trial: Trial) -> float:
     """The service time that its parameters state for an operation."""
-    return work_s(durations(trial, load_family(trial.protocol, trial.mutant), trial.params))
+    return work_s(durations(trial, subject_of(trial.protocol, trial.mutant).family, trial.params))
 
 
 def bounds_of(goal: Goal) -> Goal:

@@ -16,16 +16,17 @@ from ..faults.load import injected
 from ..faults.notation import format_fault
 from ..faults.targets import aims_at_a_role
 from ..trial import Trial
-from ..trial.mutation import load_family
 from ..trial.params import build_configs
 from .declared import Declared
 from .declared.description import Surroundings
 from .driver.between import Between
+from .driver.family import family_of
 from .driver.run import SystemRun
 from .own.mistakes import raised
 from .own.program import Launch, OwnProgram, Site
 from .processes.namespaces import FIRST_PORT, address_of
 from .processes.ports import LOOPBACK
+from .registry import description_of
 
 FOLDER = Path("DATA")
 """It stands for the temporary folder of a trial."""
@@ -40,7 +41,7 @@ def _checked(trial: Trial) -> SystemRun:
     system, settings = _configured(trial)
     if reason := system.missing(settings, trial.nodes):
         raise UsageError(reason)
-    run = SystemRun(trial, system, load_family(trial.protocol), settings, lambda text: None)
+    run = SystemRun(trial, system, family_of(description_of(trial.protocol)), settings, lambda text: None)
     if system.leader is None and _short(system, settings, trial) is not None and trial.nodes > 1:
         for fault in filter(aims_at_a_role, injected(trial.faults)):
             raise UsageError(
@@ -66,7 +67,8 @@ def commands(trial: Trial) -> list[str]:
 
 
 def _configured(trial: Trial) -> tuple[Declared[Any, Any], Any]:
-    return systems.declared(trial.protocol), build_configs(load_family(trial.protocol), trial.params, trial.nodes)[0]
+    family = family_of(description_of(trial.protocol))
+    return systems.declared(trial.protocol), build_configs(family, trial.params, trial.nodes)[0]
 
 
 def _short(system: Declared[Any, Any], settings: Any, trial: Trial) -> OwnProgram | None:

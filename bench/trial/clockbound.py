@@ -9,7 +9,7 @@ from protocols.family import Family
 from ..faults.nemesis import GENERAL
 from ..faults.skew import KINDS, first_clocks, skew
 from . import Trial
-from .mutation import find_mutant, load_family
+from .mutation import find_mutant
 from .params import build_configs
 from .record import RunRecord
 
@@ -18,7 +18,7 @@ def assumed_error_s(trial: Trial, family: Family) -> float | None:
     """By how much each clock may be off the true time with the trial's parameters; None: by any amount."""
     if family.clock_error is None:
         return None
-    needed = {} if trial.mutant is None else find_mutant(load_family(trial.protocol), trial.mutant).params
+    needed = {} if trial.mutant is None else find_mutant(family, trial.mutant).params
     return family.clock_error(build_configs(family, {**needed, **trial.params}, trial.nodes)[0])
 
 

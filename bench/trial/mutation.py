@@ -23,7 +23,7 @@ from protocols.registry import ATTRIBUTES, MODULES, load
 
 from ..bundle.loading import MUTANT
 from ..errors import UsageError, unknown_name
-from ..plugins import protocol_names, real_family, real_names, register_protocol, unknown_product
+from ..plugins import protocol_names, register_protocol, unknown_product
 
 
 class MutationError(Exception):
@@ -137,13 +137,13 @@ def brought(protocol: str, mutant: str | None, given: Mapping[str, Any]) -> dict
 def load_family(protocol: str, mutant: str | None = None) -> Family:
     """The protocol, with one classic mistake if ``mutant`` names it.
 
+    It knows only protocols. :func:`bench.subject.subject_of` also knows programs and real systems.
+
     Raises:
         UsageError: no such protocol or mutant.
     """
     if not register_protocol(protocol):
-        if (real := real_family(protocol)) is not None:
-            return real
-        raise unknown_product("protocol", protocol, [*protocol_names(), *real_names()])
+        raise unknown_product("protocol", protocol, protocol_names())
     family = load(protocol)
     if mutant is None:
         return family

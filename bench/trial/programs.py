@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import re
 import shlex
+from collections.abc import Mapping
 from pathlib import PurePath
-from typing import Annotated, Literal
+from typing import Annotated, Any, Literal
 
 from protocols.parameters import Delay, Parameters, Seconds, Share, Within
 from protocols.registry import MODULES
@@ -114,9 +115,12 @@ def _validate_names(names: list[str], nodes: int) -> None:
         raise ValueError(f"node_names has {len(names)} names, and nodes is {nodes}: give one name per server")
 
 
-def is_program(protocol: str) -> bool:
-    """Whether this name stands for a user's program, and not for a protocol that a user has given the same name."""
-    return protocol == PROGRAM and protocol not in MODULES
+def runs_program(trial: Trial) -> bool:
+    """Whether the trial is of a user's program, and not of a protocol that a user has given the same name.
+
+    It is for the runtime, which lies below :mod:`bench.subject`. All code above that package asks the subject.
+    """
+    return trial.protocol == PROGRAM and PROGRAM not in MODULES
 
 
 def settings_of(trial: Trial) -> ProgramSettings:
@@ -126,17 +130,17 @@ def settings_of(trial: Trial) -> ProgramSettings:
 
 def hidden_values(trial: Trial) -> dict[str, str]:
     """See :func:`bench.hidden.values_of`; nothing for a trial that is not a program's."""
-    return values_of(settings_of(trial).environment) if is_program(trial.protocol) else {}
+    return values_of(settings_of(trial).environment) if runs_program(trial) else {}
 
 
 def server_names(trial: Trial) -> tuple[str, ...]:
     """``n1``, ``n2`` and so on. Those of a program begin at ``n0``, as in Maelstrom, or are named by the user."""
-    if is_program(trial.protocol) and trial.params.get("node_names"):
+    if runs_program(trial) and trial.params.get("node_names"):
         return tuple(trial.params["node_names"].split(","))
-    first = int(trial.params.get("first_node", 0)) if is_program(trial.protocol) else 1
+    first = int(trial.params.get("first_node", 0)) if runs_program(trial) else 1
     return tuple(f"n{number}" for number in range(first, first + trial.nodes))
 
 
-def subject(trial: Trial) -> str:
-    """What is measured, for titles: the protocol, or the file of a program."""
-    return PurePath(trial.params.get("bin") or PROGRAM).name if is_program(trial.protocol) else trial.protocol
+def file_name(params: Mapping[str, Any]) -> str:
+    """The name of the program's file, for titles."""
+    return PurePath(params.get("bin") or PROGRAM).name

@@ -45,10 +45,11 @@ def dry_run(study: Study, options: TuneOptions) -> None:
     for line in study.stated:
         print(line)
     if study.command:
-        from ..run import own_commands
+        from ..subject import subject_of
 
         point = next(iter(study.under_each((points or corners(study))[0])))
-        if lines := own_commands(study.build(point, 1)):
+        trial = study.build(point, 1)
+        if lines := subject_of(trial.protocol).commands(trial):
             print(f"commands of {study.described(point)}:", *lines, sep="\n  ")
     if study.runtime == "ray":
         where = "the Ray cluster" if options.address else "this machine"

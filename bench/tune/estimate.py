@@ -11,7 +11,7 @@ from ..execution.preloads import simulated_preload_s, without_long_preload
 from ..execution.runner import estimate_live_s
 from ..execution.worker import run_one
 from ..platforms import usable_cores
-from ..run import real_system
+from ..subject import subject_of
 from ..trial import Trial
 from ..units import in_words
 from .choice import aims_of
@@ -95,7 +95,7 @@ def trial_s(study: Study) -> tuple[float, bool]:
     trial = None if study.function is not None else study.build(point, 1)
     if trial is not None and trial.runtime == "ray":
         trials = [study.build(each, 1) for each in starts(study) or [point]]  # their lengths may differ
-        return fmean(estimate_live_s(each) + REAL_S * bool(real_system(each.protocol)) for each in trials), True
+        return fmean(estimate_live_s(each) + REAL_S * subject_of(each.protocol).real for each in trials), True
     if trial is not None:
         return _simulated_s(without_long_preload(trial), study.runs) + simulated_preload_s(trial, study.runs), False
     took = 0.0

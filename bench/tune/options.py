@@ -336,7 +336,8 @@ def check(study: Study, *, call: bool = True) -> None:
     if study.trial is None:
         return
     from ..execution.worker import ENTRY
-    from ..run import check_own_system, prepare
+    from ..run import prepare
+    from ..subject import subject_of
 
     candidates = (study.points if study.command else None) or corners(study)
     for point in (each for candidate in candidates for each in study.under_each(candidate)):
@@ -344,6 +345,6 @@ def check(study: Study, *, call: bool = True) -> None:
         if study.entry == ENTRY:
             try:
                 prepare(trial)
-                check_own_system(trial)
+                subject_of(trial.protocol).check_start(trial)
             except UsageError as error:
                 raise UsageError(f"candidate {study.described(point)}: {error}") from None

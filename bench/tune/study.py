@@ -295,16 +295,17 @@ class Study:
         """
         import msgspec
 
-        from ..run import real_system
+        from ..subject import subject_of
 
         if self.trial is None:
             raise UsageError(f"the study {self.name} has a function, no trial")
         try:
             real = self.systems[self.system].trial if live and self.system else None
             built = (real or self.trial)(**self.arguments(point))
-            needs_live = built.runtime == "ray" or real_system(built.protocol) is not None
+            subject = subject_of(built.protocol)
+            needs_live = built.runtime == "ray" or subject.real
             if needs_live and self.runtime == "sim" and not live:
-                why = "says runtime='ray'" if real_system(built.protocol) is None else "runs a real system"
+                why = "runs a real system" if subject.real else "says runtime='ray'"
                 raise UsageError(f"its trial {why}, so it cannot be simulated: use --runtime ray")
             runtime = "ray" if needs_live or self.runtime == "ray" else "sim"
             trial = msgspec.structs.replace(built, runtime=runtime, seed=seed)

@@ -4,8 +4,8 @@ import pytest
 
 from bench.python import make_trial
 from bench.run import run_trial
+from bench.subject import subject_of
 from bench.trial.claims import stated
-from bench.trial.mutation import load_family
 
 
 @pytest.mark.parametrize(
@@ -22,4 +22,4 @@ def test_a_random_victim_is_noted(protocol: str, target: str, noted: bool) -> No
 def test_sweeps_and_studies_must_say_so_too() -> None:
     for protocol, said in (("abd", True), ("raft", False)):
         trial = make_trial(protocol, fault="pause leader at 100ms for 100ms")
-        assert any("random server" in each for each in stated(trial, load_family(protocol))) is said
+        assert any("random server" in each for each in stated(trial, subject_of(protocol).family)) is said

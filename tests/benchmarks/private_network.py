@@ -16,7 +16,8 @@ from statistics import median
 from typing import Any
 
 from bench import make_trial
-from bench.run import open_session, real_system, run_trial
+from bench.run import open_session, run_trial
+from bench.subject import subject_of
 from tests.bench.systems.proxy.private import private_network
 
 ROUNDS = 5
@@ -82,7 +83,7 @@ def main(address: str | None = None) -> None:
             streams = loopback(), network.stream("n1", "n2")
             row("one hop under a light load", hop_s, streams, lambda value: f"{value * 1e3:.2f} ms")
             row("one stream of bulk data", bytes_per_s, streams, lambda value: f"{value / 1e6:,.0f} MB/s")
-    if not real_system("etcd").missing():
+    if not subject_of("etcd").missing():
         with open_session(address, wait=0) if address else nullcontext() as session:
             title = f"etcd with 64 clients, on {'the cluster' if address else 'one machine'}"
             row(title, lambda link: etcd_ops_s(link, session), ("tcp", "packets"), lambda value: f"{value:,.0f}/s")

@@ -13,7 +13,8 @@ from typing import Any
 
 import bench
 from bench.metrics.catalog import METRICS
-from bench.run import open_session, real_system
+from bench.run import open_session
+from bench.subject import subject_of
 from tests.hosts import three_hosts, why_not
 
 from .known import CASES, DELAY_S, LOAD_S, REPLICATED_S, readings
@@ -63,7 +64,7 @@ def main() -> None:
     columns = {SIMULATED.title: errors(SIMULATED, None)}
     with open_session() as session:
         columns |= {each.title: errors(each, session) for each in (ACTORS, PROGRAM)}
-    if not real_system(REDIS.protocol).missing():
+    if not subject_of(REDIS.protocol).missing():
         columns[REDIS.title] = errors(REDIS, None)
         if not why_not():
             columns[PRIVATE.title] = errors_across_hosts()

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from bench.results.figure import figure_of
-from bench.run import real_system
+from bench.subject import subject_of
 
 from .known import CASES, misses
 from .systems import ACTORS, PROGRAM, REDIS, System
@@ -46,6 +46,6 @@ def test_the_network_takes_effect_on_actors(
 @pytest.mark.external
 @pytest.mark.parametrize("case", CASES)
 def test_with_redis(case: str) -> None:
-    if missing := real_system(REDIS.protocol).missing():
+    if missing := subject_of(REDIS.protocol).missing():
         pytest.skip(missing)
     assert_known(REDIS, case)

@@ -19,8 +19,8 @@ from bench.report.sentences.schedule import remarks
 from bench.report.sentences.setup import asked, differing_loads
 from bench.run import run_trial
 from bench.runtime.ignored import Setup, warnings_for
+from bench.subject import subject_of
 from bench.trial import Result, Trial
-from bench.trial.mutation import load_family
 from bench.workload.loads import make_load
 from protocols.node import Info
 from tests.bench.runtime.test_ignored import OPTIONS
@@ -113,11 +113,12 @@ def test_on_actors(name: str) -> None:
 
 
 def serving(kind: str) -> str:
-    return next(name for name in plugins.protocol_names() if kind in (load_family(name).kind, *load_family(name).kinds))
+    families = (subject_of(name).family for name in plugins.protocol_names())
+    return next(family.name for family in families if kind in (family.kind, *family.kinds))
 
 
 def requests_of(trial: Trial) -> list[str]:
-    load, found = make_load(trial.workload, 1, 10**9, load_family(trial.protocol)), []
+    load, found = make_load(trial.workload, 1, 10**9, subject_of(trial.protocol).family), []
     for at in range(60):
         operation, request = load.start(at % trial.workload.clients, at, at)
         load.finish(operation, Info("no answer"), at + 1)
@@ -131,7 +132,7 @@ def test_the_options_of_a_load_change_its_requests_or_get_a_warning(kind: str) -
     trial = Trial(protocol=protocol, workload=msgspec.structs.replace(Trial(protocol="").workload, kind=kind))
     for field, value in {"keys": 3, "distribution": "zipfian", "value_bytes": 100}.items():
         changed = msgspec.structs.replace(trial, workload=msgspec.structs.replace(trial.workload, **{field: value}))
-        warned = warnings_for(Setup(changed, load_family(protocol)))
+        warned = warnings_for(Setup(changed, subject_of(protocol).family))
         assert bool(warned) == (requests_of(changed) == requests_of(trial)), field
 
 

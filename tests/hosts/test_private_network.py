@@ -14,8 +14,8 @@ import psutil
 import pytest
 
 from bench import make_trial
-from bench.run import real_system
 from bench.runtime.opinions import DEEMED_DOWN
+from bench.subject import subject_of
 from bench.sweep import SweepResult
 from bench.systems.processes.namespaces import FIRST_PORT, address_of, tool
 from bench.trial.harness import PRIVATE_NETWORK
@@ -72,7 +72,7 @@ except OSError as error:
 
 
 def installed(name: str) -> None:
-    if reason := real_system(name).missing():
+    if reason := subject_of(name).missing():
         pytest.skip(reason)
 
 

@@ -22,7 +22,7 @@ from ...results.answer import shown
 from ...results.grid import Cell, Point, expand, resolve
 from ...results.result import Options, SweepResult
 from ...results.store import Description
-from ...run import real_system
+from ...subject import subject_of
 from ...sweep import Sweep
 from ...sweep.computed import trial_of
 from ...sweep.phases import Phases
@@ -126,7 +126,7 @@ class Trials:
         Returns:
             None unless the user asked for it and the server is installed. The answer then says why it was not tried.
         """
-        system = real_system(adapter)
+        system = subject_of(adapter).system
         missing = "there is no adapter for it" if system is None else system.missing()
         if missing or not self.live:
             self.untried = missing if missing and (self.live or system is None) else "add --live"

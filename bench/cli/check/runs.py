@@ -23,8 +23,8 @@ from ...history import History
 from ...history.emitted import STORED, Events
 from ...history.readers import read
 from ...results import single_runs
+from ...subject import subject_of
 from ...trial import Result, Trial, claims
-from ...trial.mutation import load_family
 
 
 @dataclass(frozen=True)
@@ -72,7 +72,7 @@ class StoredRun:
     def family(self) -> Family | None:
         """The protocol, with its mutant, which may promise more; None if it is not installed, as a plug-in may not."""
         with suppress(UsageError):
-            return load_family(self.trial.protocol, self.trial.mutant)
+            return subject_of(self.trial.protocol, self.trial.mutant).family
         return None
 
     @cached_property

@@ -18,8 +18,8 @@ from ...faults.spec import AnyFault, FaultRecord
 from ...faults.targets import named_links
 from ...history import NIL, History
 from ...history.history import READ, WRITE
+from ...subject import subject_of
 from ...trial import Trial
-from ...trial.mutation import load_family
 from ...trial.record import RunRecord
 from ...workload.kind import Kind
 from ...workload.loads import kind_of
@@ -138,6 +138,6 @@ def explicit(trial: Trial, record: RunRecord) -> tuple[Trial, Trial]:
     """The trial with the faults of its run, and the same with its operations as well."""
     end = min(trial.duration, record.load_end or trial.duration)
     faults = with_faults(trial, explicit_faults(record.faults, end, live=trial.runtime == "ray"))
-    kind = kind_of(trial.workload, load_family(trial.protocol))
+    kind = kind_of(trial.workload, subject_of(trial.protocol).family)
     history = record.history.take(record.history.intended >= 0) if trial.workload.preloaded else record.history
     return faults, with_calls(faults, calls_of(history, end, kind))

@@ -12,7 +12,7 @@ from typing import Literal
 import msgspec
 
 from ...errors import unknown_name
-from ...trial.mutation import load_family
+from ...subject import subject_of
 from .branches import Arc, Branches, FileReport, analyze, branch_coverage
 from .harmless import harmless_file, read_arguments
 from .journal import CAMPAIGN, REAL, Ending, Journal, Run
@@ -213,7 +213,7 @@ def measure(planned: Plan, settings: Settings, folder: Path, jobs: int, say: Cal
 
 def _same_without_audits(protocol: str, folder: Path) -> dict[tuple[str, int], Run]:
     """The stored trials in which no audit failed. Audits only observe, so these need not run again without them."""
-    audits = load_family(protocol).own_audits()
+    audits = subject_of(protocol).family.own_audits()
     names = {each.name for each in audits}
     fused = any(each.findings for each in audits)  # their checks fail under names that are not known here
     return {

@@ -20,9 +20,7 @@ from protocols.family import Family
 from protocols.node import Node
 from protocols.registry import MODULES
 
-from ...errors import UsageError
-from ...trial.mutation import load_family
-from ...trial.programs import NOT_SIMULATED, is_program
+from ...subject import subject_of
 
 API = tuple(
     f"protocols.{name}"
@@ -59,18 +57,16 @@ def handler_code(protocol: str) -> list[Function]:
     Raises:
         UsageError: there is no such protocol, or it is a real server.
     """
-    load_family(protocol)
-    if is_program(protocol):
-        raise UsageError(NOT_SIMULATED)
-    if protocol not in MODULES:
-        raise UsageError(f"{protocol} is a real server, which cannot be simulated: name a protocol of 'bench list'")
+    subject = subject_of(protocol)
+    subject.load()
+    subject.require_simulator("name a protocol of 'bench list'")
     found, bases = _reachable(protocol)
     for theirs, their_bases in map(_reachable, bases):
         if protocol not in their_bases:  # or neither would measure it
             found = {key: each for key, each in found.items() if key not in theirs}
     if len(bases) > 1:  # an attribute in one base may have the name of a method that the other has and never calls
-        together = _CallGraph([load_family(base) for base in bases], {"protocols"}).functions
-        alone = {key for base in bases for key in _keys(_CallGraph([load_family(base)], {"protocols"}).functions)}
+        together = _CallGraph([subject_of(base).family for base in bases], {"protocols"}).functions
+        alone = {key for base in bases for key in _keys(_CallGraph([subject_of(base).family], {"protocols"}).functions)}
         namesakes = _keys(together) - alone
         found = {key: each for key, each in found.items() if key not in namesakes}
     return [found[key] for key in sorted(found)]
@@ -87,7 +83,7 @@ def _reachable(protocol: str) -> tuple[dict[tuple[str, int], Function], list[str
     others = {
         name: other for name, other in MODULES.items() if not _within(package, other) and _top(other) == "protocols"
     }
-    graph = _CallGraph([load_family(protocol)], {*roots, "protocols"})
+    graph = _CallGraph([subject_of(protocol).family], {*roots, "protocols"})
     foreign = (*API, *others.values())
     found = {
         (function.module, function.node.lineno): function
@@ -100,7 +96,7 @@ def _reachable(protocol: str) -> tuple[dict[tuple[str, int], Function], list[str
 
 def own_packages(protocol: str) -> set[str]:
     """The top-level packages or modules that hold the protocol's own code."""
-    family = load_family(protocol)
+    family = subject_of(protocol).family
     roles = {_top(role.__module__) for role in (family.server, family.client)}
     return {_top(MODULES[protocol])} | (roles - {"protocols"})
 

@@ -11,11 +11,11 @@ from ...metrics.terms import KEPT_CONNECTING, versions_differ
 from ...results.grid import describe, listed
 from ...results.hosts import DRIVER, hosts_of
 from ...results.result import SweepResult
+from ...subject import subject_of
 from ...summary import Group, Measure
 from ...summary.cells import groups_of
 from ...summary.metrics import overloaded, stalled
 from ...trial import Result, Trial
-from ...trial.programs import is_program
 from ...units import plural
 from ...workload.spec import Workload
 from ..sentences import live, lost_hosts, sharing, single_trial
@@ -155,7 +155,7 @@ def _parameters(trials: Sequence[Trial]) -> list[str]:
     """The parameters that were given and do not vary, for each protocol where they are not the same for all."""
     given: dict[str, dict[str, Any]] = {}
     for trial in trials:
-        if not is_program(trial.protocol):
+        if not subject_of(trial.protocol).takes_bin:
             earlier = given.get(trial.protocol, trial.params)
             given[trial.protocol] = {name: value for name, value in earlier.items() if trial.params.get(name) == value}
     texts = {protocol: describe(params) for protocol, params in given.items()}

@@ -8,8 +8,9 @@ from typing import NamedTuple
 
 from ...literal import printable
 from ...results.single_runs import LOGS
+from ...subject import subject_of
 from ...trial import Trial
-from ...trial.programs import is_program, server_names
+from ...trial.programs import server_names
 from ...units import plural
 
 SHOWN = 1_000_000
@@ -25,7 +26,7 @@ class Shown(NamedTuple):
 
 def shown(folder: Path, trial: Trial) -> list[Shown]:
     """The logs of the run in that folder. Links are not followed, because a page may be served to others."""
-    names = server_names(trial) if is_program(trial.protocol) else ()
+    names = server_names(trial) if subject_of(trial.protocol).takes_bin else ()
     paths = {name: folder / LOGS / f"{name}.log" for name in names}
     inside = folder.resolve() / LOGS
     return ends_of({name: path for name, path in paths.items() if path.is_file() and path.resolve().parent == inside})

@@ -15,13 +15,13 @@ from ...checkers.register.linearizability import describe as operation_text
 from ...errors import UsageError
 from ...history.emitted import Events
 from ...history.history import INFO, NEVER, OUTCOMES, History
-from ...plugins import protocol_names
 from ...results import evidence, mirror
 from ...results.files import report_damage
 from ...results.grid import describe
 from ...results.keys import KEY
 from ...results.result import SweepResult
 from ...results.store import Row
+from ...subject import subject_of
 from ...trial import Result, Trial, messages
 from ...trial.bulk import has_bulk
 from ..drawings.scene import Message, shortened
@@ -173,10 +173,10 @@ def _broken(trial: Result) -> list[Broken]:
 def _mistake(trial: Result) -> str:
     if trial.mutant is None:
         return ""
-    from ...trial.mutation import find_mutant, load_family
+    from ...trial.mutation import find_mutant
 
     try:
-        return f"{trial.mutant}: {find_mutant(load_family(trial.protocol), trial.mutant).why}"
+        return f"{trial.mutant}: {find_mutant(subject_of(trial.protocol).family, trial.mutant).why}"
     except UsageError:
         return trial.mutant  # of another version
 
@@ -316,7 +316,7 @@ def _drawn(page: Shown, trial: Result) -> None:
     from ..drawings.evidence import space_time_svg
     from ..drawings.timeline import operations_svg
 
-    if trial.protocol not in protocol_names():
+    if not subject_of(trial.protocol).simulated:
         page.missing = f"No diagram: the protocol {trial.protocol} is not installed. The command above shows the run."
         return
     try:

@@ -11,7 +11,7 @@ from ...faults.load import Rates
 from ...faults.notation import format_fault
 from ...faults.spec import Ramp
 from ...metrics.longest_outage import had_fault
-from ...plugins import protocol_names
+from ...subject import subject_of
 from ...trial import Result
 from ...trial.durations import durations
 from ...units import exact_duration, plural, seconds
@@ -99,7 +99,7 @@ def _too_short(results: Iterable[Result]) -> Iterable[str]:
             length_s, name = max(longer)
             yield f"{ended}, but {name} is up to {seconds_text(length_s)}: use a longer --duration to see a recovery."
             return
-        if not timeouts and result.protocol not in protocol_names():  # a real server's defaults are not known here
+        if not timeouts and not subject_of(result.protocol).simulated:  # a server's defaults are not known here
             yield f"{ended}. If the system's own timeouts are longer, use a longer --duration to see a recovery."
             return
 

@@ -17,9 +17,9 @@ from ...network.placement import placement
 from ...network.spec import Network
 from ...results.grid import UNUSED, axis_title, show
 from ...results.result import SweepResult
+from ...subject import subject_of
 from ...trial import Trial
-from ...trial.mutation import brought, load_family
-from ...trial.programs import is_program
+from ...trial.mutation import brought
 from ...units import exact_duration, plural
 from ...workload.kind import Mix
 from ...workload.loads import REGISTER, kind_of, mix_of, served
@@ -45,7 +45,7 @@ def _load(trial: Trial) -> str:
 def family_of(trial: Trial) -> Family | None:
     """None if it is not installed. Opening a stored run never runs the protocol file that it names."""
     try:
-        return load_family(trial.protocol)
+        return subject_of(trial.protocol).family
     except UsageError:
         return None
 
@@ -73,7 +73,7 @@ def operations_text(trial: Trial) -> str:
     of = kind_of(load, family).name
     if of != REGISTER:
         return f"{mix}; {keys}; {of}"
-    if is_program(trial.protocol) or family.values == "numbers":
+    if subject_of(trial.protocol).takes_bin or family.values == "numbers":
         return f"{mix}; {keys}; whole numbers as values"
     return f"{mix}; {keys}" + f"; values of {load.value_bytes} bytes" * (family.values == "bytes")
 

@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 
 from ...results.hosts import hosts_of, nodes_per_process
+from ...subject import subject_of
 from ...trial import MachineBias, Result
-from ...trial.programs import is_program, server_names
+from ...trial.programs import server_names
 from ...units import plural
 
 Cells = Sequence[tuple[str, Sequence[Result]]]
@@ -60,7 +61,8 @@ def _shared_processes(cells: Cells, named: bool) -> Iterator[str]:
         if not shared:
             continue
         # The servers of a program are processes of their own, whose messages an actor relays.
-        what = "the process that relays their messages" if all(is_program(t.protocol) for t in shared) else "a process"
+        relayed = all(subject_of(each.protocol).takes_bin for each in shared)
+        what = "the process that relays their messages" if relayed else "a process"
         where = f" in {_cells(places)}" if named else f" ({places[0]})"
         remedy = "give --actor-nodes 1"
         if not chosen and all(each.cpus and each.cpus.nodes_per_process for each in shared):

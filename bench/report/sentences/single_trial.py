@@ -13,8 +13,8 @@ from ...metrics.ranges import range_text
 from ...metrics.terms import KEPT_CONNECTING
 from ...results.files import report_damage
 from ...results.result import UNRECOVERED, SweepResult
+from ...subject import subject_of, title_of
 from ...trial import Result, promises
-from ...trial.programs import is_program, subject
 from ..tables.model import Cell, Column, Table, figure_cell, latency_cell, number_text, outage_cell, seconds_text, world
 from ..tables.stages import ramp_text
 from .protocol_metrics import matters
@@ -63,10 +63,10 @@ def stored_events(folder: Path) -> Events | None:
 def answer(result: Result) -> str:
     """The first sentence of a trial's report, computed from its figures."""
     nodes = f"{result.nodes} node{'s' if result.nodes != 1 else ''}"
-    who = f"{subject(result.spec)} on {nodes}, {world(result.runtime)}"
+    who = f"{title_of(result.spec)} on {nodes}, {world(result.runtime)}"
     if result.error is not None:
         return f"The trial of {who}, failed: {result.error}"
-    who = who if is_program(result.protocol) else who[:1].upper() + who[1:]  # a file's name stays as it is
+    who = who if subject_of(result.protocol).takes_bin else who[:1].upper() + who[1:]  # a file's name stays as it is
     if result.verdict == "invalid":
         names = " and ".join(dict.fromkeys(verdict.name.replace("_", " ") for verdict in result.violations))
         mutant = f" with the mistake {result.mutant}," if result.mutant else ""

@@ -8,9 +8,8 @@ from collections.abc import Iterable, Sequence
 
 from ...faults.spec import FaultRecord
 from ...faults.tour import RESTARTING, Step, Tour
-from ...plugins import protocol_names
+from ...subject import subject_of
 from ...trial import Result
-from ...trial.programs import is_program
 from ...units import listed, plural
 
 NOUNS = {"partition": "partition", "pause": "pause", "slow-disk": "slow disk", "power-loss": "power loss"}
@@ -82,7 +81,7 @@ def tour_remarks(results: Sequence[Result]) -> Iterable[str]:
 
 def nemesis_remarks(results: Sequence[Result]) -> Iterable[str]:
     """The nemesis is made for the timeouts of our protocols, so a real server may pass it untested."""
-    real = [each for each in results if each.protocol not in protocol_names() and not is_program(each.protocol)]
+    real = [each for each in results if (subject := subject_of(each.protocol)).real or not subject.installed]
     drawn = [each for each in real if each.spec.nemesis is not None and not is_tour(each)]
     if not drawn or any(each.verdict == "invalid" for each in drawn):
         return

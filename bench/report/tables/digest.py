@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from ...checkers import harm as harms
 from ...results.answer import Choice, Comparison, words
+from ...subject import subject_of
 from ...trial import Result
-from ...trial.programs import is_program
 from ..sentences import single_trial
 from ..sentences.protocol_metrics import matters
 
@@ -31,6 +31,6 @@ def trial_digest(trial: Result) -> Comparison | None:
     rows += [(name.text, value.text) for name, value, _ in metrics if name.text in OF_A_TRIAL]
     rows += [(name, text) for name, text in matters(trial) if name != "measured"]  # that one holds the leftovers
     known = [Choice(name, (words(text),)) for name, text in rows if text != "–"]
-    if is_program(trial.protocol):  # its users look for these first
+    if subject_of(trial.protocol).takes_bin:  # its users look for these first
         known.sort(key=lambda each: each.setting not in dict(matters(trial)))
     return Comparison(("value",), tuple(known[:MOST_ROWS]), "metric")

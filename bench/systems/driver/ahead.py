@@ -12,13 +12,13 @@ from ...faults.nemesis import GENERAL
 from ...faults.notation import parse_fault
 from ...runtime.ray.workers import shipping
 from ...trial import Trial
-from ...trial.mutation import load_family
 from ...trial.params import build_configs
 from ..processes.keepers import Keepers
 from ..processes.machines import Machines, among
 from ..processes.rights import ask_for_rights
 from ..registry import description_of
 from .between import Between
+from .family import family_of
 from .occupying import check_machines
 from .run import SystemRun
 
@@ -30,7 +30,7 @@ ELSEWHERE = Machines([shipping.Place(node="elsewhere")])
 
 def planned(trial: Trial, machines: Machines | None) -> SystemRun:
     """The trial before it starts. It raises :class:`UsageError` if it is refused."""
-    family = load_family(trial.protocol)
+    family = family_of(description_of(trial.protocol))
     settings = build_configs(family, trial.params, trial.nodes)[0]
     return SystemRun(trial, description_of(trial.protocol), family, settings, lambda text: None, machines)
 

@@ -16,7 +16,6 @@ from ...runtime.ray.machine.alarm import Alarm
 from ...runtime.ray.node.generator import Generator
 from ...runtime.ray.orders import LoadReport
 from ...trial import Trial
-from ...trial.mutation import load_family
 from ...workload.final import Order, Seen
 from ...workload.generator import Part
 from ..declared.cluster import Cluster
@@ -24,6 +23,7 @@ from ..declared.description import Contacts
 from ..proxy.links import Links, Pair
 from ..registry import description_of
 from .between import proxy
+from .family import family_of
 from .generators import UNASKED, put, take
 from .linkfaults import Troubles
 from .nodes import Connection, connect_all
@@ -41,7 +41,7 @@ class Generating:
         self, trial: Trial, settings: Mapping[str, Any], contacts: Contacts, part: Part, proxied: bool
     ) -> None:
         """Connect the clients, through a proxy in this process if ``proxied``."""
-        family = load_family(trial.protocol, None)
+        family = family_of(description_of(trial.protocol))
         self.trial = trial
         self.group = description_of(trial.protocol).for_generator(family.server_config(**settings), contacts)
         alarm = Alarm(asyncio.get_running_loop())

@@ -18,7 +18,6 @@ from protocols.requests import Read
 from ...bundle.systems import Parcel
 from ...errors import UsageError
 from ...trial import Trial
-from ...trial.mutation import load_family
 from ...trial.record import RunRecord
 from ...workload.loads import kind_of, make_load
 from ..declared.description import Description
@@ -30,6 +29,7 @@ from ..processes.machines import Machines
 from ..processes.rights import ask_for_rights
 from ..proxy.packets import CLIENTS
 from .between import left_out
+from .family import family_of
 from .occupying import occupied
 from .run import SystemRun
 
@@ -108,5 +108,5 @@ def _run_enclosed(
     parcel.unpack()
     machines.call = call
     systems = importlib.import_module("bench.systems.registry")  # by its name, as it imports this module
-    system, family = systems.description_of(trial.protocol), load_family(trial.protocol, None)
+    system, family = (found := systems.description_of(trial.protocol)), family_of(found)
     return SystemRun(trial, system, family, family.server_config(**given), say, machines, history).run()

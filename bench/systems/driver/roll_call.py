@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from protocols.node import Fail, Ok, Outcome
 from protocols.requests import Read
 
-from ...assessment.judgement import LINEARIZABLE
+from ...checkers.table import LINEARIZABLE
 from ...trial import claims
 from ...workload.loads import REGISTER, kind_of
 from ..declared.pinning import pinned

@@ -17,7 +17,7 @@ from bench.bundle.contents import collect
 from bench.cli.command import command_of
 from bench.errors import UsageError
 from bench.hunt.scenario import of_trial
-from bench.plugins import declares_family, protocol_of
+from bench.subject import declares_family, protocol_of
 from bench.sweep import load as load_sweep
 from protocols.registry import MODULES, load
 

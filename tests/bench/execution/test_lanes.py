@@ -126,6 +126,6 @@ def test_a_race_side_by_side_keeps_its_budget(monkeypatch: pytest.MonkeyPatch, b
 def test_a_study_learns_how_many_trials_fit(monkeypatch: pytest.MonkeyPatch, cpus: int, most: int, trials: int) -> None:
     monkeypatch.setattr(parallel_live, "way_to", lambda _: mock.sentinel.way)
     monkeypatch.setattr(parallel_live.run, "session_alive", lambda _: True)
-    session = SimpleNamespace(demand=demand_of, reservations=SimpleNamespace(cpus=lambda: cpus))
+    session = SimpleNamespace(reservations=SimpleNamespace(cpus=lambda: cpus))
     samples = [Trial(protocol="raft", nodes=nodes) for nodes in (5, 3)]
     assert Live(mock.Mock(session=session), most, mock.Mock(), samples).capacity() == trials

@@ -17,10 +17,10 @@ from bench.network.spec import Network
 from bench.report.sentences.setup import operations_text
 from bench.run import run_trial
 from bench.runtime.ignored import APPLIED, RULES, Setup, warnings_for
+from bench.subject import subject_of
 from bench.systems import description_of
 from bench.systems.registry import OURS
 from bench.trial import Trial
-from bench.trial.mutation import load_family
 from bench.trial.programs import ProgramSettings
 from bench.workload.spec import Workload
 from protocols.requests import Write
@@ -70,7 +70,7 @@ def trial_of(protocol: str, **options: Any) -> Trial:
 
 def warned(trial: Trial, **more: Any) -> list[str]:
     system = None if trial.protocol == "program" else description_of(trial.protocol)
-    return list(warnings_for(Setup(trial, load_family(trial.protocol), system, **more)))
+    return list(warnings_for(Setup(trial, subject_of(trial.protocol).family, system, **more)))
 
 
 def test_every_field_of_a_trial_is_decided() -> None:

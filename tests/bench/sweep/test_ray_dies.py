@@ -93,7 +93,7 @@ def test_live_trials_do_not_leave_a_lost_cluster_for_this_machine(ray: Ray, monk
     ray.up = True
     monkeypatch.setattr("bench.run.open_session", lambda *_, **__: MagicMock())
     monkeypatch.setattr("bench.run.session_alive", lambda session: False)
-    monkeypatch.setattr("bench.run.floor_of", Mock(side_effect=HarnessError("disconnected")))
+    monkeypatch.setattr("bench.execution.live.floor_of", Mock(side_effect=HarnessError("disconnected")))
     with pytest.raises(HarnessError, match="was lost: disconnected"):
         next(in_order([msgspec.json.encode(Trial(protocol="raft", runtime="ray"))], LiveTrials(None)))
 

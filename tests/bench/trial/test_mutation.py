@@ -7,6 +7,7 @@ import sys
 import pytest
 
 from bench.errors import UsageError
+from bench.subject import subject_of
 from bench.trial.mutation import MutationError, changed_lines, diff, find_mutant, load_family, mutate
 from protocols.family import Mutant
 from protocols.registry import MODULES, load
@@ -81,7 +82,7 @@ def test_unknown_names_end_in_the_nearest_one() -> None:
 )
 def test_the_name_of_another_product_is_not_taken_for_a_misspelling(name: str, said: str) -> None:
     with pytest.raises(UsageError, match=f"unknown protocol '{name}'{said}"):
-        load_family(name)
+        subject_of(name).load()
 
 
 def test_an_edit_that_no_longer_fits_is_said_in_a_sentence(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -15,8 +15,8 @@ from bench.hunt.shrink.oracle import run_against
 from bench.python import make_trial
 from bench.run import prepare, run_trial
 from bench.runtime.sim.run import simulate
+from bench.subject import subject_of
 from bench.trial import Result, Trial
-from bench.trial.mutation import load_family
 from bench.trial.remedies import notes
 from bench.trial.timing import timing_of, with_timeouts
 from bench.trial.torture import torture
@@ -37,7 +37,7 @@ def run(protocol: str, **options: Any) -> Result:
 
 
 def derived(trial: Trial) -> dict[str, float]:
-    return timing_of(trial, load_family(trial.protocol, trial.mutant)).derived(trial)
+    return timing_of(trial, subject_of(trial.protocol, trial.mutant).family).derived(trial)
 
 
 def test_nothing_is_derived_for_default_parameters() -> None:

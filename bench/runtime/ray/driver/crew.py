@@ -15,7 +15,7 @@ from protocols.family import Family
 
 from ....errors import HarnessError
 from ....trial import Trial
-from ....trial.programs import is_program, server_names, settings_of
+from ....trial.programs import runs_program, server_names, settings_of
 from ...maelstrom.lines import SERVICES
 from ..machine.hostclock import monotonic_ns
 from ..orders import Event, NodeStatus
@@ -57,7 +57,7 @@ class Crew:
         self.pool = pool
         self.servers = server_names(trial)
         self.clients = tuple(f"c{number + 1}" for number in range(trial.workload.clients))
-        self.runs_programs = is_program(trial.protocol)
+        self.runs_programs = runs_program(trial)
         self.services = (SERVICES,) if self.runs_programs else ()
         self.exposed = () if self.runs_programs and not settings_of(trial).client_faults else self.clients
         self.placements = placements_of(trial)

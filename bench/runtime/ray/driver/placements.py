@@ -6,14 +6,11 @@ from collections import Counter
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Any, Literal, NamedTuple
 
-import msgspec
-
 from ....faults.targets import zones_of
 from ....limits import PROCESSES
-from ....plugins import protocol_names
 from ....trial import ALONE_UP_TO, NODES_PER_ACTOR, Trial
 from ....trial.demand import Demand, Layout, Zones
-from ....trial.programs import is_program, server_names
+from ....trial.programs import runs_program, server_names
 from ....workload.generator import Part, split
 from ...maelstrom.lines import SERVICES
 from ..orders import Conditions
@@ -89,7 +86,7 @@ def placements_of(trial: Trial, nodes_per_process: int = 0) -> dict[str, Placeme
 
     Without ``nodes_per_process``, they are those that it gets on a cluster that is large enough.
     """
-    servers, program = server_names(trial), is_program(trial.protocol)
+    servers, program = server_names(trial), runs_program(trial)
     clients = [f"c{number + 1}" for number in range(trial.workload.clients)]
     found: dict[str, Placement] = {}
     per_host = nodes_per_process or _sharing(trial)[0]
@@ -104,13 +101,9 @@ def placements_of(trial: Trial, nodes_per_process: int = 0) -> dict[str, Placeme
     return found
 
 
-def _is_real_system(trial: Trial) -> bool:
-    return not is_program(trial.protocol) and trial.protocol not in protocol_names()
-
-
 def _sharing(trial: Trial) -> Sequence[int]:
     """The numbers of nodes per process that the trial accepts, in ascending order."""
-    if _is_real_system(trial) or trial.machine_per_server:
+    if trial.machine_per_server:
         return (1,)
     if trial.actor_nodes or trial.nodes <= ALONE_UP_TO:
         return (min(trial.actor_nodes, trial.nodes) or 1,)
@@ -119,8 +112,6 @@ def _sharing(trial: Trial) -> Sequence[int]:
 
 def demand_of(trial: Trial) -> Demand:
     """What the trial needs of a cluster."""
-    if _is_real_system(trial):  # its generators run on the driver's machine, so more of them need no more of Ray's CPUs
-        trial = msgspec.structs.replace(trial, generators=0)
     layouts = (Layout(process_zones(trial, placements_of(trial, each).values()), each) for each in _sharing(trial))
     return Demand(tuple(layouts), trial.nodes if trial.machine_per_server else 0)
 

@@ -16,11 +16,11 @@ from ....platforms import require_linux
 from ....trial import Floor, Trial
 from ....trial.demand import Demand, Layout
 from ....trial.harness import DISTURBING_LOAD, FLOOR_CLIENTS, Cpus
-from ....trial.mutation import load_family
 from ....trial.params import build_configs
 from ....trial.record import RunRecord
 from ....trial.timing import timing_of, with_timeouts
 from ....workload.loads import REGISTER, kind_of
+from ...hosted import hosted_family
 from ..workers.cluster import Cluster
 from ..workers.shipping import Place, machines, require_route
 from . import keptfloor
@@ -49,8 +49,6 @@ class RaySession:
             the failure.
         turnaround_s: the seconds between the last two trials, spent on ending one and booting the nodes of the next.
     """
-
-    demand = staticmethod(demand_of)
 
     def __init__(
         self,
@@ -136,7 +134,7 @@ class RaySession:
         """Reserve CPUs for the processes of a trial while the context is open. A nested call reserves nothing more.
 
         Args:
-            demand: the processes that the trial needs, from :meth:`demand`.
+            demand: the processes that the trial needs.
             granted: the Ray node of each CPU, if another process has already reserved them for this session.
 
         Raises:
@@ -163,15 +161,17 @@ class RaySession:
     def _clear_reservation(self) -> None:
         self._reserved_places, self.pool.reserved = None, ()
 
-    def located(self, trial: Trial) -> Trial:
+    def located(self, trial: Trial, demand: Demand) -> Trial:
         """Return the trial with the longest round trip to its hosts filled in. Its timeouts are derived from that.
+
+        ``demand`` is the one that :meth:`holding` has reserved.
 
         Raises:
             UsageError, HarnessError: the cluster has too few usable machines, or one does not answer.
         """
         places = self.pool.places.values()
         if trial.machine_per_server:  # the reservation ensures it, unless a machine was lost since
-            used = set(self.pool.plan(self._layout(demand_of(trial)).zones[: trial.nodes]))
+            used = set(self.pool.plan(self._layout(demand).zones[: trial.nodes]))
             if len(used) < trial.nodes:
                 raise HarnessError(f"--machine-per-server has only {len(used)} of {trial.nodes} machines left")
         return trial.at_distance(self._distances.farthest(places))
@@ -201,8 +201,9 @@ class RaySession:
             UsageError: the protocol, the mutant or a parameter is invalid.
             HarnessError: the runtime, not the protocol, failed.
         """
-        with self.holding(demand_of(trial)):
-            trial = self.located(trial)
+        demand = demand_of(trial)
+        with self.holding(demand):
+            trial = self.located(trial, demand)
             return self._run(trial, progress, history, early=early, unchecked=unchecked, corrected=corrected)
 
     def _run(
@@ -216,7 +217,7 @@ class RaySession:
         corrected: bool,
     ) -> RunRecord:
         began = time.monotonic()
-        family = load_family(trial.protocol, trial.mutant)
+        family = hosted_family(trial)
         server_config, client_config = build_configs(family, timing_of(trial, family).params, trial.nodes)
         self.partial_history = None
         nodes_per_process = self._layout(demand_of(trial)).nodes_per_process

@@ -24,10 +24,11 @@ from protocols.node import Drain
 
 from ....bundle import programs
 from ....provenance import code_version
-from ....trial.mutation import load_family
-from ....trial.programs import is_program
+from ....trial import Trial
+from ....trial.programs import runs_program
 from ....workload.final import Order, Seen
 from ... import receiving
+from ...hosted import hosted_family
 from ..links.interface import Hub, Nobody
 from ..links.link import Door
 from ..machine.alarm import Alarm
@@ -121,7 +122,7 @@ class Host:
             receiving.install(bundle)
         if (protocol, mutant) not in self._warm:
             self._warm.add((protocol, mutant))
-            load_family(protocol, mutant or None)
+            hosted_family(Trial(protocol=protocol, mutant=mutant or None))
             gc.collect()
             gc.freeze()
 
@@ -142,7 +143,7 @@ class Host:
         await self.end(False)
         while plan.predecessor and state_of(plan.predecessor) not in ("", "Z", "X"):
             await asyncio.sleep(POLL_S)
-        if is_program(plan.trial.protocol):
+        if runs_program(plan.trial):
             from .program_stage import ProgramStage
 
             self._stage = ProgramStage(plan, self._alarm, self._machine)

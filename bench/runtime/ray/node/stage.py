@@ -18,11 +18,12 @@ from typing import Any, ClassVar
 from protocols.family import Family
 from protocols.node import Node
 
-from ....trial.mutation import find_mutant, load_family
+from ....trial.mutation import find_mutant
 from ....trial.params import build_configs
 from ....workload.closed import Reply
 from ...child import Scoped
 from ...engine import DiskFull, Engine
+from ...hosted import hosted_family
 from ...leadership import server_of
 from ...maelstrom.lines import Misbehaved
 from ...positions import MARK, Positions
@@ -120,10 +121,10 @@ class Stage:
 
     def _make_nodes(self) -> tuple[Family, type[Node]]:
         plan, trial = self.plan, self.plan.trial
-        family = load_family(trial.protocol, trial.mutant)
+        family = hosted_family(trial)
         params = dict(trial.params)
         if trial.mutant is not None:
-            params = {**find_mutant(load_family(trial.protocol), trial.mutant).params, **params}
+            params = {**find_mutant(family, trial.mutant).params, **params}
         kind, make = self._role(family, *build_configs(family, params, trial.nodes))
         numbers = {name: number for number, name in enumerate(plan.names)}
         for name in plan.nodes:

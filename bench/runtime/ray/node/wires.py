@@ -18,7 +18,7 @@ from ....network.delivered import Tallies
 from ....network.reliable import Stream
 from ....network.replay import Replays
 from ....network.spec import latency_between
-from ....trial.programs import is_program
+from ....trial.programs import runs_program
 from ..links.codec import (
     GONE,
     MAX_FRAME,
@@ -177,7 +177,7 @@ class Wires:
                 self._alarm.at,
                 self._streamed,
             )
-        injector.once = to_client and is_program(trial.protocol)  # programs rely on that, and TCP would see to it
+        injector.once = to_client and runs_program(trial)  # programs rely on that, and TCP would see to it
         injector.settle(self._trouble(source, target))
         return injector
 

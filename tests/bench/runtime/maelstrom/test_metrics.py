@@ -12,11 +12,11 @@ from bench.cli.summary import closing_line
 from bench.report.sentences.protocol_metrics import matters
 from bench.runtime.maelstrom.figures import at_the_servers, stable_latencies
 from bench.runtime.maelstrom.metrics import LONGEST, MOST_NAMES, MetricReader, Reported, combined
+from bench.subject import subject_of
 from bench.summary.goals import goal_of
 from bench.summary.metrics import measure, overloaded
 from bench.sweep.probes import sustained
 from bench.trial import Trial
-from bench.trial.mutation import load_family
 from bench.tune.goals import wished
 from bench.tune.metrics import objective
 from bench.tune.study import Study
@@ -90,7 +90,7 @@ def test_the_latency_of_clients_does_not_change_the_stable_latency(delay_ms: int
     """An element reaches the second server 300 ms after the first one has acknowledged it."""
     options = {"workload": "broadcast", "latency": "300ms", "client_latency": f"{delay_ms}ms"}
     trial: Trial = bench.make_trial("program", bin=NODE, **options)
-    load = make_load(trial.workload, 1, trial.duration, load_family("program"))
+    load = make_load(trial.workload, 1, trial.duration, subject_of("program").family)
     assert isinstance(load, KindLoad)
 
     def serve(client: int, at_ms: int, function: str, argument: Any, value: Any) -> None:

@@ -20,14 +20,14 @@ from bench.runtime.ray.node.generator import Generator
 from bench.runtime.ray.node.saving import ENCLOSED, MOST, HistoryFile, listed
 from bench.runtime.ray.node.storage import Notes, framed
 from bench.runtime.ray.workers.calls import answers
-from bench.trial.mutation import load_family
+from bench.subject import subject_of
 from bench.workload.final import Order
 from protocols.node import Fail, Info, Ok
 
 
 def generator_of(protocol: str, **options: Any) -> Generator:
     trial = bench.make_trial(protocol, runtime="ray", rate=100, clients=1, **options)
-    generator = Generator(trial, load_family(protocol), mock.Mock(), [mock.Mock()], mock.Mock())
+    generator = Generator(trial, subject_of(protocol).family, mock.Mock(), [mock.Mock()], mock.Mock())
     generator.start(1)
     return generator
 

@@ -15,6 +15,7 @@ from bench.run import run_trial
 from bench.runtime.ray.driver.fitting import Bundle, Fit, fit, held, ways_to_pack
 from bench.runtime.ray.driver.placements import demand_of
 from bench.runtime.ray.workers.shipping import Place, spread
+from bench.subject import subject_of
 from bench.trial import Trial
 from bench.trial.demand import Demand, Layout
 from bench.waiting import limits
@@ -25,7 +26,7 @@ def cluster(*cpus: int) -> list[Place]:
 
 
 def fitted(hosts: list[Place], protocol: str = "raft", **fields: Any) -> Fit:
-    return fit(demand_of(Trial(protocol=protocol, runtime="ray", **fields)), hosts)
+    return fit(subject_of(protocol).demand(Trial(protocol=protocol, runtime="ray", **fields)), hosts)
 
 
 @pytest.mark.parametrize(

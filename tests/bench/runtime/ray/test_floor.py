@@ -13,7 +13,7 @@ import msgspec
 import pytest
 
 from bench.faults.spec import Crash
-from bench.run import floor_of, run_trial
+from bench.run import run_trial
 from bench.runtime.ray.driver.floor import measure
 from bench.runtime.ray.driver.measuring import DELAYS, WINDOWS
 from bench.runtime.ray.links import codec
@@ -23,6 +23,7 @@ from bench.runtime.ray.probes import precision
 from bench.runtime.ray.probes.link import Answer, Ask, LinkOrder, Stream, Write, connect, encode
 from bench.runtime.ray.probes.log import ClientsOrder, LogOrder
 from bench.runtime.ray.probes.precision import DelayOrder, TimerOrder
+from bench.subject.actors import floor_of
 from bench.trial import Trial
 from bench.workload.spec import PRESETS, Workload
 from protocols import requests

@@ -27,8 +27,8 @@ from bench.runtime.maelstrom.lines import Line, line_of
 from bench.runtime.ray.driver import messages
 from bench.runtime.ray.links.codec import encode_entries
 from bench.runtime.ray.node.tap import ARRIVED, FULL, LOST, SENT
+from bench.subject import subject_of
 from bench.trial.messages import STORED, as_text, read_recording
-from bench.trial.mutation import load_family
 from bench.trial.record import Recording, RunRecord
 from protocols.consensus.raft.messages import Refused
 
@@ -69,7 +69,8 @@ def test_equal_messages_end_in_order_and_a_crash_loses_those_under_way(tmp_path:
 def test_a_childs_message_has_its_type_its_fields_and_its_group(protocol: str) -> None:
     body = memoryview(encode_entries([(0, 1, Scoped("g3", Refused(7, "n2")))])[1])
     record = RunRecord(history=HistoryBuilder().build())
-    found = messages.recording([messages.Batch(MS, SENT, 1, body)], ("n1", "c1"), load_family(protocol), record, [0])
+    family = subject_of(protocol).family
+    found = messages.recording([messages.Batch(MS, SENT, 1, body)], ("n1", "c1"), family, record, [0])
     assert as_text(found).decode().splitlines()[2].split("\t")[5:] == ["Refused", "in g3: operation=7, leader=n2"]
 
 

@@ -18,6 +18,7 @@ from bench.runtime.ray.driver.fitting import what_fits
 from bench.runtime.ray.driver.placements import demand_of
 from bench.runtime.ray.driver.reserving import PLACING_S, Reservations
 from bench.runtime.ray.workers.shipping import Place, spread
+from bench.subject import subject_of
 from bench.sweep import SweepResult
 from bench.trial import Trial
 from bench.trial.demand import anywhere
@@ -32,7 +33,7 @@ def test_a_trial_asks_for_one_cpu_per_process() -> None:
     assert len(demand_of(Trial(protocol="raft", nodes=30))) == 31
     assert len(demand_of(Trial(protocol="raft", nodes=30, actor_nodes=10))) == 4
     assert len(demand_of(Trial(protocol="raft", nodes=4, actor_nodes=2, generators=3))) == 5
-    assert len(demand_of(Trial(protocol="etcd", nodes=3, generators=8))) == 4  # they run beside the driver
+    assert len(subject_of("etcd").demand(Trial(protocol="etcd", generators=8))) == 4  # they run beside the driver
 
 
 def test_a_small_cluster_gives_what_it_has_and_leaves_no_zone_out() -> None:
@@ -156,6 +157,7 @@ os.sched_setaffinity(0, [min(os.sched_getaffinity(0))])
 import ray
 from bench.run import open_session
 from bench.runtime import ownray
+from bench.subject import subject_of
 with open_session():
     assert ray.cluster_resources()["CPU"] == 1
 ownray.start()

@@ -218,7 +218,7 @@ def test_a_sweep_over_it_needs_no_ray(tmp_path: Path, monkeypatch: pytest.Monkey
         raise AssertionError("Ray was started")
 
     monkeypatch.setitem(OURS, "memory", Memory)  # type: ignore[arg-type]
-    monkeypatch.setattr("bench.run.open_session", started)
+    monkeypatch.setattr("bench.runtime.ray.driver.session.RaySession", started)
 
     def trial(clients: int) -> Trial:
         return Trial(protocol="memory", runtime="ray", duration=100 * MS, workload=Workload(clients=clients))

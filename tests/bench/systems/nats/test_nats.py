@@ -15,10 +15,10 @@ from bench.errors import UsageError
 from bench.faults.notation import parse_fault
 from bench.history import OK
 from bench.run import prepare, run_trial
+from bench.subject import subject_of
 from bench.systems.nats.program import ClusteredProgram
 from bench.systems.nats.system import JETSTREAM, NatsCluster, NatsSettings
 from bench.trial import Result, Trial
-from bench.trial.mutation import load_family
 from bench.trial.record import RunRecord
 from bench.workload.loads import served
 from bench.workload.log import KIND
@@ -79,8 +79,8 @@ def test_only_a_sync_interval_needs_a_newer_server(
 
 
 def test_its_clients_are_asked_for_no_transactions() -> None:
-    assert served(KIND, load_family("nats")) == ("produce", "consume")
-    assert served(KIND, load_family("noida")) == tuple(KIND.requests)
+    assert served(KIND, subject_of("nats").family) == ("produce", "consume")
+    assert served(KIND, subject_of("noida").family) == tuple(KIND.requests)
 
 
 def test_registers_are_refused_with_what_it_serves() -> None:

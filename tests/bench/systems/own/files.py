@@ -6,6 +6,9 @@ import subprocess
 import sys
 from pathlib import Path
 
+from bench.subject import subject_of
+from bench.trial import Trial
+
 HERE = Path(__file__).parent
 NOT_ADVERTISED = (
     "command=lambda m: [*command(m)[:5], *['--primary', '--backups', *map(Member.at, m.peers)] * m.is_first]"
@@ -42,3 +45,7 @@ def bench(line: str) -> tuple[int, str]:
     )
     assert "Traceback" not in done.stderr, done.stderr
     return done.returncode, " ".join((done.stdout + done.stderr).split())
+
+
+def own_commands(trial: Trial) -> list[str]:
+    return subject_of(trial.protocol).commands(trial)

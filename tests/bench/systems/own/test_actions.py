@@ -6,9 +6,8 @@ import pytest
 
 from bench import make_trial, run_trial
 from bench.errors import UsageError
-from bench.run import own_commands
 
-from .files import write
+from .files import own_commands, write
 
 SHORT = {"clients": 2, "duration": 1, "param": {"request_timeout_s": 5}}
 

@@ -7,11 +7,10 @@ import pytest
 
 from bench import make_trial, run_trial
 from bench.errors import UsageError
-from bench.plugins import protocol_of
-from bench.run import own_commands
+from bench.subject import protocol_of
 from bench.systems.own import server
 
-from .files import bench, write
+from .files import bench, own_commands, write
 
 ALONE = "command=lambda m: [m.build, m.at(), m.folder, *['--primary'] * {}]"
 

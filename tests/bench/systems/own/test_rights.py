@@ -11,12 +11,11 @@ import pytest
 from bench import make_trial, run_sweep, run_trial
 from bench.cli.summary import closing_line
 from bench.errors import UsageError
-from bench.run import own_commands
 from bench.systems.processes import obstacles
 from bench.systems.registry import description_of
 from bench.trial.harness import PROXY
 
-from .files import NOT_ADVERTISED, write
+from .files import NOT_ADVERTISED, own_commands, write
 
 PATIENT = {"request_timeout_s": 3}
 ALL, NONE = "CapEff:\t000001ffffffffff\n", "CapEff:\t0000000000000000\n"

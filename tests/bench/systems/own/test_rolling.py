@@ -11,14 +11,15 @@ from bench import make_trial
 from bench.errors import UsageError
 from bench.faults.notation import parse_fault, usage
 from bench.metrics.recovery import silencings
-from bench.run import binaries_of, own_commands, prepare, run_trial
+from bench.run import prepare, run_trial
+from bench.subject import subject_of
 from bench.systems import description_of
 from bench.systems.declared import cluster
 from bench.systems.driver.between import check_fault
 from bench.trial import Result
 from bench.trial.record import RunRecord
 
-from .files import build, write
+from .files import build, own_commands, write
 
 MS = 1_000_000
 UPGRADE = "rolling-restart at 100ms for 100ms gap 100ms into ./new.py"
@@ -85,7 +86,7 @@ def test_the_new_build_is_checked_and_is_part_of_the_identity(tmp_path: Path) ->
     trial = make_trial(write(tmp_path), runtime="ray", fault=UPGRADE)
     with pytest.raises(UsageError, match=r"build './new.py' of kv is missing"):
         own_commands(trial)
-    assert str(build(tmp_path, "new")) in binaries_of(trial)
+    assert str(build(tmp_path, "new")) in subject_of(trial.protocol).binaries(trial)
 
 
 def test_what_has_no_build_cannot_be_upgraded() -> None:

@@ -11,13 +11,13 @@ from bench import make_trial
 from bench.errors import UsageError
 from bench.history import OK
 from bench.history.history import WRITE
-from bench.run import own_commands, run_trial
+from bench.run import run_trial
 from bench.systems.processes import disks, seccomp
 from bench.trial import Result
 from bench.trial.record import RunRecord
 
 from ..processes.test_syncs import filters
-from .files import HERE, build, write
+from .files import HERE, build, own_commands, write
 
 MS = 1_000_000
 APPEND = "print(self.path, value, file=file)"

@@ -14,10 +14,10 @@ from bench.errors import UsageError
 from bench.faults.notation import parse_fault
 from bench.history.history import NIL, OK, READ, WRITE, History
 from bench.run import run_trial
+from bench.subject import subject_of
 from bench.systems.patroni.program import REAPER
 from bench.systems.patroni.system import PatroniSettings, notes
 from bench.trial import Trial
-from bench.trial.mutation import load_family
 from bench.trial.params import build_configs
 from bench.workload.spec import Workload
 from tests.bench.systems.clusters import starts
@@ -62,7 +62,7 @@ def outcome(given: Trial) -> tuple[Any, list[str]]:
 )
 def test_what_patroni_would_replace_or_ignore_is_refused(params: dict[str, Any], nodes: int, message: str) -> None:
     with pytest.raises(UsageError, match=message):
-        build_configs(load_family("patroni", None), params, nodes)
+        build_configs(subject_of("patroni").family, params, nodes)
 
 
 def test_a_commit_level_that_waits_for_nobody_is_pointed_out() -> None:

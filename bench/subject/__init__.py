@@ -1,0 +1,10 @@
+"""What is under test: a protocol, a user's program or a real system.
+
+:func:`subject_of` resolves a name to a :class:`Subject`, which says what it is and can do, and runs its trials. Code
+above this package asks the subject, and never decides by a name. Code below it is given a family or a declaration.
+"""
+
+from .base import Subject
+from .resolving import all_names, declares_family, owner_of, protocol_of, subject_of, title_of
+
+__all__ = ["Subject", "all_names", "declares_family", "owner_of", "protocol_of", "subject_of", "title_of"]

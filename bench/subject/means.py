@@ -1,0 +1,71 @@
+"""What a caller provides for one trial, and what it gets back."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, nullcontext
+from dataclasses import dataclass
+from pathlib import Path
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+from protocols.family import Family
+
+from ..trial import Trial
+from ..trial.demand import Demand
+from ..trial.harness import Cpus
+from ..trial.record import RunRecord
+
+if TYPE_CHECKING:
+    from ..runtime.ray.driver.session import RaySession
+    from ..systems.existing.visit import Visit
+
+
+class Prepared(NamedTuple):
+    """The family of a valid trial, and the configurations of its servers and clients with the derived timeouts."""
+
+    family: Family
+    server_config: Any
+    client_config: Any
+
+
+class Ran(NamedTuple):
+    """A trial that has run and has not been judged.
+
+    Attributes:
+        trial: as it ran, with what only the run could fill in, such as the round trip between its hosts.
+        cpus: what Ray reserved for it; None if it ran without Ray.
+    """
+
+    trial: Trial
+    record: RunRecord
+    cpus: Cpus | None = None
+
+
+@dataclass(frozen=True, kw_only=True)
+class Means:
+    """Where a trial runs, and what is recorded of it. :func:`bench.run.run_trial` describes each field."""
+
+    address: str | None = None
+    progress: Callable[[str], None] | None = None
+    session: RaySession | None = None
+    history: Path | None = None
+    hashing: bool = True
+    audits: bool = True
+    visit: Visit | None = None
+    wait: float | None = None
+    floor: bool = True
+    single: bool = False
+
+    @contextmanager
+    def reserving(self, trial: Trial, demand: Demand) -> Iterator[tuple[RaySession, Trial, Cpus]]:
+        """Reserve CPUs in the given session, or in a temporary one.
+
+        Yields:
+            The session, the trial with the round trip to its hosts, and the CPUs.
+        """
+        from ..runtime.ray.driver.session import RaySession
+
+        name = f"{trial.protocol}-seed{trial.seed}"
+        opened = nullcontext(self.session) if self.session else RaySession(self.address, wait_s=self.wait, name=name)
+        with opened as session, session.holding(demand) as cpus:
+            yield session, session.located(trial, demand), cpus

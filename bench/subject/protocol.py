@@ -1,0 +1,61 @@
+"""A protocol as a subject: one of ours, of a plug-in, of a file or of a notebook."""
+
+from __future__ import annotations
+
+import msgspec
+
+from protocols.family import Family
+
+from ..bundle import families
+from ..faults.notation import format_fault
+from ..faults.targets import aims_at_a_role
+from ..runtime.conventions import check_family, is_users
+from ..runtime.ignored import Setup, warnings_for
+from ..trial import Trial
+from ..trial.mutation import load_family
+from ..trial.record import RunRecord
+from .actors import run_on_actors
+from .base import Subject
+from .means import Means, Prepared, Ran
+
+
+class Protocol(Subject):
+    """Nodes without I/O, which run in the simulator or on actors. :class:`.base.Subject` describes the methods."""
+
+    noun = "a protocol"
+    runtimes = ("sim", "ray")
+
+    def load(self) -> Family:
+        """Import it, and make the mutant's mistake in its source."""
+        return load_family(self.name, self.mutant)
+
+    def _check_code(self, trial: Trial) -> None:
+        if is_users(self.family) or self.name in families.FILES:
+            check_family(self.family, decoding=trial.runtime != "sim" or trial.codec)
+
+    def run(self, trial: Trial, prepared: Prepared, means: Means) -> Ran:
+        """Simulate the trial, or run it on actors."""
+        if trial.runtime != "sim":
+            return run_on_actors(trial, self.demand(trial), means)
+        from ..runtime.sim.run import simulate
+
+        record = simulate(trial, *prepared, hashing=means.hashing, audits=means.audits, progress=means.progress)
+        return Ran(trial, record)
+
+    def annotate(self, trial: Trial, record: RunRecord) -> None:
+        """Warn of options without effect, and of faults that had no leader to aim at."""
+        if self.family.leader is None:
+            _note_random_targets(trial, record)
+        record.warnings += warnings_for(Setup(trial, self.family))
+
+
+def _note_random_targets(trial: Trial, record: RunRecord) -> None:
+    """Note which server each fault on a leader or follower hit, for a protocol that names no leader."""
+    scheduled = {format_fault(each) for each in trial.faults if aims_at_a_role(each)}
+    for index, fault in enumerate(record.faults):
+        if fault.detail in scheduled and (hit := [node for _, node in fault.roles] or list(fault.targets)):
+            note = (
+                f"{trial.protocol} names no leader (Family.leader), so '{fault.detail}' hit "
+                f"{', '.join(hit)}, chosen at random"
+            )
+            record.faults[index] = msgspec.structs.replace(fault, note="; ".join(filter(None, (fault.note, note))))

@@ -1,0 +1,100 @@
+"""From a name, the path of a file or a ``Family`` to the subject."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from protocols.family import Family
+
+from .. import plugins
+from ..bundle import families, systems
+from ..errors import UsageError
+from ..trial import Trial
+from ..trial.programs import PROGRAM
+from .base import Subject
+from .means import Means, Prepared, Ran
+from .program import Program
+from .protocol import Protocol
+
+
+def subject_of(name: str, mutant: str | None = None) -> Subject:
+    """The subject of that name. It never fails: an unknown name is refused when its code is needed.
+
+    A protocol wins over anything else of its name. Real systems are imported only if no other subject has it.
+    """
+    if plugins.has_protocol(name):
+        return Protocol(name, mutant)
+    if name == PROGRAM:
+        return Program(name, mutant)
+    if name and name in _system_names():  # the cells that a script computes have no name
+        from .system import RealSystem
+
+        return RealSystem(name, mutant)
+    return Unknown(name, mutant)
+
+
+def title_of(trial: Trial) -> str:
+    """What is measured, for titles: the name of a protocol or a real system, or the file of a program."""
+    return subject_of(trial.protocol).title(trial.params)
+
+
+class Unknown(Subject):
+    """A name that nothing has here. The stored runs of such a subject can still be read and reported."""
+
+    noun = "not installed"
+    installed = False
+    runtimes = ()
+
+    def load(self) -> Family:
+        """Refuse, with the nearest name."""
+        raise self._error()
+
+    def require_simulator(self, remedy: str) -> None:
+        """Refuse, with the nearest name."""
+        raise self._error()
+
+    def run(self, trial: Trial, prepared: Prepared, means: Means) -> Ran:
+        """Refuse, with the nearest name."""
+        raise self._error()
+
+    def _error(self) -> UsageError:
+        return plugins.unknown_product("protocol", self.name, all_names())
+
+
+def _system_names() -> tuple[str, ...]:
+    from ..systems.registry import system_names
+
+    return system_names()
+
+
+def all_names() -> tuple[str, ...]:
+    """The names of all protocols, and then those of all real systems."""
+    return (*plugins.protocol_names(), *_system_names())
+
+
+def owner_of(name: str) -> str | None:
+    """The distribution that has a protocol or a real system of this name, if any does."""
+    if not plugins.register_protocol(name) and name not in _system_names():
+        return None
+    return plugins.origin("protocols", name) if name in plugins.names("protocols") else "quorumbench"
+
+
+def protocol_of(name_or_path: str | Path | Family) -> str:
+    """The name of a protocol or real system, which is registered first if it is a ``.py`` file or a ``Family``.
+
+    A relative path is looked for beside the calling script, and then in the current folder.
+
+    Raises:
+        UsageError: the file is missing, fails or declares no protocol, or its protocol has the name of another.
+    """
+    if systems.is_declared(name_or_path):
+        raise UsageError("a real system is given by the path of its file, such as 'kv.py', and not as an object")
+    if isinstance(name_or_path, Family):
+        return families.of_object(name_or_path, owner_of)
+    text = str(name_or_path)
+    return families.of_file(Path(text), owner_of) if text.endswith(".py") else text
+
+
+def declares_family(path: str | Path) -> bool:
+    """Whether a file declares a protocol or system, and no sweep, study, question or scenario. It is not run."""
+    return families.declares(Path(path))
