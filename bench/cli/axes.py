@@ -43,14 +43,6 @@ VARIED = (
     "insert_share", "server_regions", "client_regions", "reliable", *TIMES,
 )  # fmt: skip
 """The options of ``bench run`` that can be axes."""
-NO_PLACEHOLDERS = (
-    "nodes", "clients", "threads", "rate", "arrival", "workload", "keys", "distribution", "skew", "zipf", "value_bytes",
-    "network", "loss", "duplication", "fifo", "bandwidth", "clock_drift_ppm", "link", "actor_nodes", "restart",
-    "generators", "write_share", "conflict_share", "leader_region", "latency", "client_latency", "duration", "warmup",
-    "clock_offset", "nemesis_interval", "nemesis_length",
-)  # fmt: skip
-"""Released: no placeholder may have the name of these options. None is ever added here: any other option, and any
-parameter, gives way to a placeholder of its name."""
 FILES = ("network", "latency", "client_latency")
 """The options that may name a file of measurements."""
 LOAD = "load."
@@ -132,8 +124,7 @@ class Subject:
         Raises:
             UsageError: a placeholder or one of those axes is invalid.
         """
-        taken = {name: self._meaning(name) for name, option in self.varied.items() if option in NO_PLACEHOLDERS}
-        return replace(self, faults=FaultAxes.among(axes, self.options.get("fault", ()), taken, flag))
+        return replace(self, faults=FaultAxes.among(axes, self.options.get("fault", ()), {}, flag))
 
     def _meaning(self, name: str) -> str:
         """The option or the parameter of that name, in words; empty if there is none."""

@@ -14,6 +14,7 @@ import msgspec
 from ..atomic import write_file
 from ..errors import UsageError
 from ..explanation.found import Explanation
+from ..files.stored import read_stored
 from ..files.text import json_text
 from ..limits import LimitExceeded
 from ..results.answer import Comparison
@@ -28,7 +29,6 @@ from ..summary import summarize
 from ..trial import Result
 from ..units import plural
 from .benchmark.disturbance import count_disturbed
-from .earlier_answers import OF_THE_SUMMARY
 from .pages import harm, logs, violations
 from .pages.first_screen import COMMANDS, Opening, opening
 from .pages.long_parts import LongParts
@@ -40,6 +40,7 @@ from .sentences import clocks, live, setup, single_trial, warnings
 from .tables import explained, model
 from .tables.stages import stage_table
 from .templates import environment as environment
+from .upgrades import upgrade_conclusion
 
 
 @dataclass(frozen=True)
@@ -54,21 +55,20 @@ class Drawn:
 class Kept(msgspec.Struct, frozen=True):
     """A conclusion as it is stored in the run's folder, so that ``bench report`` does not need the script.
 
-    ``ruling`` is None if the answer is a script's own, and unset in the files of releases up to 0.4.0.
+    ``ruling`` is None if the answer is a script's own. ``judge_again`` marks an answer of the summary whose decision
+    was not stored.
     """
 
     answer: str
     details: tuple[str, ...]
     figures: tuple[tuple[str, str, str], ...]
     table: Comparison | None = None
-    ruling: Ruling | msgspec.UnsetType | None = msgspec.UNSET
+    ruling: Ruling | None = None
+    judge_again: bool = False
 
     def opening(self, result: SweepResult) -> Opening:
-        """The first screen. An answer of the summary that was stored without its decision is judged again."""
-        if self.ruling is msgspec.UNSET:
-            own = (self.table or self.figures) and not (result.description.want or result.description.decide)
-            return opening(result, "" if not own and OF_THE_SUMMARY.match(self.answer) else self.answer, self.table)
-        return opening(result, self.answer, self.table, self.ruling)
+        """The first screen."""
+        return opening(result, "" if self.judge_again else self.answer, self.table, self.ruling)
 
 
 def render(
@@ -215,7 +215,7 @@ def kept_in(folder: Path) -> Kept:
     if not file.is_file():
         return Kept("", (), ())
     try:
-        return msgspec.json.decode(json_text(file), type=Kept)
+        return read_stored(file, Kept, functools.partial(upgrade_conclusion, folder))
     except LimitExceeded:
         raise
     except (msgspec.MsgspecError, UsageError, OSError):

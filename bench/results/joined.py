@@ -305,4 +305,5 @@ def _description(results: Sequence[SweepResult], names: Sequence[str], cells: Se
         want=common((one.want for one in each), ""),
         titles={name: title for one in each for name, title in one.titles.items()},
         shares=tuple(dict.fromkeys(name for one in each for name in one.shares)),
+        maximised=tuple(dict.fromkeys(name for one in each for name in one.maximised)),
     )

@@ -1,4 +1,4 @@
-"""What a user names: a script's own metrics and its axes. No built-in column of the same name displaces them.
+"""What a user names: a script's own metrics and its axes. No built-in metric of the same name displaces them.
 
 Nothing that is known of a built-in metric applies to a script's. Only the ending of its name says something: ``_s`` is
 a time, ``_ops_s`` a rate of which more is better, and ``_share`` a share.
@@ -11,19 +11,8 @@ from collections.abc import Iterable
 from ..metrics.declaration import RATE, unit_of
 from ..trial import Result
 
-_HIGHEST = ("ok", "served", "served_while_down", "stream_sources", "accuracy", "fast_path_share")
-"""Released: scripts rely on more being better under these names. A new built-in metric is never added here."""
-
-OVER_AXES = frozenset({
-    "protocol", "runtime", "seed", "trial", "void_reason", "verdict", "throughput_ops_s", "p50_s", "p90_s", "p99_s",
-    "p999_s", "max_s", "latency_censored", "unavailable_s", "unavailable_resolution_s", "unavailable_censored",
-    "write_outage_s", "write_outage_censored", "read_outage_s", "read_outage_censored", "detect_s", "elect_s",
-    "commit_s", "p99_back_s", "steady_s", "ok", "fail", "info", "messages_per_operation", "leader_changes",
-    "leader_hit", "detection_first_s", "detection_s", "detection_max_s", "spread_s", "undetected", "mistakes",
-    "observed_s", "mistake_rate", "mistake_s", "accuracy", "messages_server", "harness_bound", "events", "took_s",
-    "error",
-})  # fmt: skip
-"""Released: these columns have always replaced an axis of the same name in a frame. None is ever added here."""
+IDENTITY = ("cell", "protocol", "runtime", "seed", "trial", "void_reason", "verdict", "error")
+"""The columns that say which trial a row is and whether it counts. They are no metrics, so nothing replaces them."""
 
 
 def is_own(name: str, result: Result) -> bool:
@@ -38,5 +27,5 @@ def own_names(results: Iterable[Result]) -> list[str]:
 
 
 def own_is_maximised(name: str) -> bool:
-    """Whether more is better of a script's metric, unless ``--want`` says otherwise."""
-    return name in _HIGHEST or unit_of(name) == RATE
+    """Whether more is better of a script's metric, unless the script or ``--want`` says otherwise."""
+    return unit_of(name) == RATE

@@ -27,7 +27,7 @@ from .files import without_description
 from .grid import frozen, listed
 from .keys import row_with
 from .mirror import fetched, shown
-from .own import OVER_AXES, own_names
+from .own import IDENTITY, own_names
 from .repeats import superseded
 from .searches import asks_capacity, deciding, is_search, with_capacities
 from .store import CENSORED, Description, Row, RunFolder, all_columns, extra, metrics
@@ -129,8 +129,8 @@ class SweepResult:
 
         Columns are those of :func:`bench.results.store.flat` and :func:`bench.results.store.extra`, with ``cell``, the
         index of the cell, in front. ``hosts`` and ``ran_on`` say where a live trial ran, and ``key`` names the trial.
-        A script's own metric replaces a built-in column of the same name. If a race repeated disturbed trials, the
-        column ``repeated`` marks them, and their repeats count instead.
+        An axis or a script's own metric replaces a built-in metric of the same name. If a race repeated disturbed
+        trials, the column ``repeated`` marks them, and their repeats count instead.
 
         ``read_``, ``write_`` and ``cas_`` precede the latencies of each kind of operation that occurred.
         With scheduled faults, ``before_``, ``during_`` and ``after_`` each precede ``throughput_ops_s``, ``p50_s`` and
@@ -145,10 +145,11 @@ class SweepResult:
 
         cells = {_frozen_point(point): i for i, point in enumerate(self.description.points)}
         own = own_names(row.result for row in self.rows)
+        kept = {*IDENTITY, *own, *self.description.hidden_axes}
         rows, replaced = [], superseded(self.rows)
         for row in self.rows:
             columns = {"cell": cells.get(_frozen_point(row.point), -1), **row.point, **all_columns(row.result, own)}
-            columns |= {name: value for name, value in row.point.items() if name not in OVER_AXES and name not in own}
+            columns |= {name: value for name, value in row.point.items() if name not in kept}
             columns.update({name: value for name, value in hosts.columns(row.result).items() if name not in columns})
             if label := self.description.variant_at(row.point):
                 columns["protocol"] = label
@@ -160,7 +161,7 @@ class SweepResult:
                 columns.setdefault("repeated", row.key in replaced)
             rows.append(columns)
         frame = pd.DataFrame(rows)
-        yielding = [name for name in LATENCIES if name not in (*OVER_AXES, *own, *self.axes)]
+        yielding = [name for name in LATENCIES if name not in (*kept, *self.axes)]
         unmeasured = [
             name for name in (*fault_phases.METRICS, *yielding, *own) if name in frame and frame[name].isna().all()
         ]
@@ -216,7 +217,7 @@ class SweepResult:
     @property
     def ended_early(self) -> bool:
         """Whether trials are missing because the cluster failed."""
-        return self.description.cluster_failed
+        return self.description.ended_early
 
     def exit_code(self, fail_on_harm: bool = False) -> int:
         """The worst :meth:`bench.trial.Result.exit_code` of its trials; 3 without any, as nothing is known then.

@@ -18,7 +18,7 @@ import msgspec
 from .. import limits
 from ..atomic import replacing, sync, write_file
 from ..errors import UsageError
-from ..files.text import json_text
+from ..files.stored import read_stored
 from ..history.parquet import read_table
 from ..metrics.catalog import CENSORED as CENSORED
 from ..runtime.calibration import Calibration
@@ -34,6 +34,7 @@ from .columns import schema_of
 from .files import damage, has_content, report_damage, warn_once
 from .grid import Point, frozen
 from .lock import alone as alone
+from .upgrades import upgrade_description
 
 COMPACT_AT = 256
 """Parts beyond this number are merged into one: thousands of tiny files are slow to read and to copy."""
@@ -124,9 +125,10 @@ class Description(msgspec.Struct, frozen=True, kw_only=True):
         searches: of a sweep with ``rate=max``, those that have ended; None for any other sweep.
         decide: the latest sitting raced the settings.
         resume: the command line that adds trials to it, without ``--out``; empty if there is none.
-        ended_early: see :attr:`cluster_failed`.
+        ended_early: trials are missing because the cluster failed.
         variants: the values of the axis ``protocol`` that are labels of ``--variant``.
-        choose, titles, shares: as the script declares them; see :class:`bench.sweep.Sweep`.
+        choose, titles, shares, maximised: as the script declares them; see :class:`bench.sweep.Sweep`.
+        hidden_axes: axes whose columns hold the built-in metric of that name. Only sweeps up to 0.6.0 have any.
     """
 
     name: str
@@ -155,24 +157,19 @@ class Description(msgspec.Struct, frozen=True, kw_only=True):
     skipped: tuple[Skipped, ...] = ()
     conditions: tuple[str, ...] = ()
     searches: tuple[Search, ...] | None = None
-    ended_early: bool | None = None
+    ended_early: bool = False
     decide: bool = False
     resume: str = ""
     variants: tuple[str, ...] = ()
     choose: tuple[str, ...] = ()
     titles: dict[str, str] = {}
     shares: tuple[str, ...] = ()
+    maximised: tuple[str, ...] = ()
+    hidden_axes: tuple[str, ...] = ()
 
     def variant_at(self, point: Point) -> str:
         """The label of a cell's variant; empty if it has none."""
         return str(point["protocol"]) if point.get("protocol") in self.variants else ""
-
-    @property
-    def cluster_failed(self) -> bool:
-        """Whether trials are missing because the cluster failed. Up to release 0.3.0, only a note recorded that."""
-        if self.ended_early is None:
-            return any(note.startswith(("The sweep ended early", "Live trials ended early")) for note in self.notes)
-        return self.ended_early
 
 
 def _frozen(point: Point) -> Point:
@@ -244,7 +241,7 @@ class RunFolder:
         if not has_content(file):
             return None
         try:
-            found = msgspec.json.decode(json_text(file), type=Description)
+            found = read_stored(file, Description, upgrade_description)
         except (msgspec.MsgspecError, OSError):
             raise UsageError(f"{mirror.shown(file)} is not the description of a sweep") from None
         if found.searches:

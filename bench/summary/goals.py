@@ -95,14 +95,15 @@ class Goal:
     titles: Mapping[str, str] = field(default_factory=dict)
     shares: tuple[str, ...] = ()
 
-    def with_own(self, titles: Mapping[str, str], shares: Sequence[str]) -> Goal:
+    def with_own(self, titles: Mapping[str, str], shares: Sequence[str], maximised: Sequence[str] = ()) -> Goal:
         """The goal with what a script declares about its metrics. Its bounds then name them as the table does."""
 
         def titled(bound: Bound) -> Bound:
             title = titles.get(self.columns[bound.key])
             return bound if title is None else replace(bound, text=bound.text.replace(bound.key, f'"{title}"', 1))
 
-        return replace(self, bounds=tuple(map(titled, self.bounds)), titles=titles, shares=tuple(shares))
+        bounds, higher = tuple(map(titled, self.bounds)), (*self.higher, *maximised)
+        return replace(self, bounds=bounds, higher=higher, titles=titles, shares=tuple(shares))
 
     def measure(self, column: str, trials: Sequence[Result] = ()) -> Measure:
         """The metric of a column in these trials, with the direction that this goal gives it."""

@@ -212,7 +212,7 @@ def summarize(result: SweepResult) -> Summary:
     script_metric = [description.metric] * (not description.command and description.metric != OUTAGE)
     measured = {name for each in trials for name in (*each.figures, *each.unmeasured)} if description.want else ()
     own = {*measured, *description.titles, *description.shares}  # a part of the grid may measure only some
-    goal = goal_of(description.want, own).with_own(description.titles, description.shares)
+    goal = goal_of(description.want, own).with_own(description.titles, description.shares, description.maximised)
     measures = measures_of(groups, [*script_metric, *goal.columns.values(), *description.shown])
     measures = tuple(goal.measure(each.name, trials) for each in measures)
     wanted = [goal.measure(goal.columns[key], trials) for key in goal.order]

@@ -69,8 +69,8 @@ class Sweep:
         precision: how narrow the confidence interval of each cell must become. It replaces a fixed number of seeds.
         live: the number of live trials per cell. They never run at the same time as simulated trials.
         budget_s: the limit on the total wall time, in seconds. None means no limit.
-        metric: the column by which cells are ranked first, lowest best; ``--want "highest NAME"`` reverses that. It is
-            also shown while the sweep runs.
+        metric: the column by which cells are ranked first, lowest best unless it is ``maximised``. It is also
+            shown while the sweep runs.
         thresholds: bounds that every cell must meet. They are judged as those of ``want`` are.
         conclude: turns the result into an answer, with text and plots.
         service: the service times of simulated trials. ``default`` times are the same on every machine, and
@@ -112,6 +112,7 @@ class Sweep:
             by its worst cell in each metric. Only the axes in ``conditions`` get an answer for each of their values.
         titles: maps a metric of the script to what tables and sentences call it.
         shares: the script's metrics that are a share of bad cases. Like a harm, each is taken over all trials.
+        maximised: the script's metrics of which more is better. Those whose names end in ``_ops_s`` always are.
     """
 
     name: str
@@ -153,6 +154,7 @@ class Sweep:
     choose: Sequence[str] = ()
     titles: Mapping[str, str] = field(default_factory=dict)
     shares: Sequence[str] = ()
+    maximised: Sequence[str] = ()
 
     @staticmethod
     def of(
@@ -436,6 +438,7 @@ class Sweep:
             choose=tuple(self.choose),
             titles=dict(self.titles),
             shares=tuple(self.shares),
+            maximised=tuple(self.maximised),
         )
         if options.out is not None:
             mirror.check_writable(options.out)  # fail before waiting for a cluster

@@ -18,7 +18,7 @@ from ..faults.notation import parse_repeated
 from ..faults.placeholders import FAULT, check_placeholders, faults_at, fills, placeholders, split_faults, typed_axis
 from ..faults.repeats import parse_faults
 from ..results.grid import UNUSED, Build, Cell, Point, describe, resolve, split
-from ..results.own import OVER_AXES
+from ..results.own import IDENTITY
 from ..subject import subject_of
 from ..trial import Trial
 
@@ -40,12 +40,6 @@ def with_faults(build: Build, texts: Sequence[str]) -> Build:
         return msgspec.structs.replace(trial, faults=(*trial.faults, *faults))
 
     return faulty
-
-
-def reserved() -> dict[str, str]:
-    """The names that no placeholder may have. They never grow: any later column gives way to an axis of its name."""
-    columns = ["cell", *sorted(OVER_AXES)]
-    return {name: f"the column {name}" for name in columns} | {FAULT: f"the axis {FAULT}"}
 
 
 @dataclass(frozen=True)
@@ -76,7 +70,8 @@ class FaultAxes:
         """
         whole = _values(FAULT, axes[FAULT], split_faults) if FAULT in axes else []
         names = placeholders([*whole, *faults])
-        check_placeholders(names, axes, reserved() | dict(taken), flag)
+        columns = {name: f"the column {name}" for name in IDENTITY}
+        check_placeholders(names, axes, {**columns, FAULT: f"the axis {FAULT}", **taken}, flag)
         grid: dict[str, list[Any]] = {}
         for name, values in axes.items():
             if name == FAULT:

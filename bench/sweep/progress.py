@@ -108,6 +108,7 @@ class Board:
         remaining_s: estimate of the time left without a deadline.
         ended: no more trials will come, so the report says which cell is best, if any is.
         race: during a race, which settings remain.
+        maximised: the script's metrics of which more is better.
     """
 
     cells: Sequence[Cell]
@@ -121,6 +122,7 @@ class Board:
     tallies: list[Tally] = field(default_factory=list)
     ended: bool = False
     race: str = ""
+    maximised: Sequence[str] = ()
 
     def __post_init__(self) -> None:
         """One tally a cell."""
@@ -136,7 +138,7 @@ class Board:
         if len(medians) < 2 or self.ended or self.race:
             return None
         maximised = own_is_maximised if any(each.own for each in self.tallies) else more_is_better
-        sign = -1 if maximised(self.metric) else 1
+        sign = -1 if self.metric in self.maximised or maximised(self.metric) else 1
         return min(medians, key=lambda i: sign * medians[i])
 
     @property

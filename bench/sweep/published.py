@@ -10,6 +10,7 @@ import shlex
 import zlib
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -17,14 +18,14 @@ import msgspec
 
 from ..atomic import write_file
 from ..errors import UsageError
-from ..files.text import json_text
+from ..files.stored import read_stored
 from ..report.sentences.basis import basis
 from ..results.bulk import BulkFiles, Lost
 from ..results.decision import Ruling
-from ..results.grid import Cell, axis_title, frozen
+from ..results.grid import Cell, frozen
 from ..results.store import Row, all_columns
-from ..stats.significance import FEWEST
 from ..trial import Result
+from .upgrades import upgrade_provenance
 
 RESULTS = "results"
 PROVENANCE = "provenance.json"
@@ -71,7 +72,7 @@ class Published(msgspec.Struct, frozen=True, kw_only=True):
     grid_digest: str
     cells: tuple[Ran, ...]
     live_origin: dict[str, Any] | None = None
-    alike_by: str | None = None
+    alike_by: str = ""
     ruling: Ruling | None = None
     recommended: tuple[str, ...] | None = None
     servers: tuple[str, ...] | None = None
@@ -84,7 +85,7 @@ class Published(msgspec.Struct, frozen=True, kw_only=True):
             UsageError: it cannot be read.
         """
         try:
-            found = msgspec.json.decode(json_text(folder / PROVENANCE), type=cls)
+            found = read_stored(folder / PROVENANCE, cls, partial(upgrade_provenance, folder))
             if found.words[:2] not in (["bench", "sweep"], ["bench", "tune"]) or len(found.words) < 3:
                 raise ValueError("its command is not bench sweep SCRIPT or bench tune SCRIPT")
         except (msgspec.MsgspecError, OSError, ValueError) as error:
@@ -187,36 +188,14 @@ def basis_of(folder: Path) -> str:
         # The rows are the probed rates. The table rests on one search per seed, and on its trial at capacity.
         asked = dict(re.findall(r" --(seeds|live) (\d+)", Published.read(folder).command))
         sizes = [(world, int(asked["live" if world == "live" else "seeds"])) for world, _ in sizes]
-    alike = Published.read(folder).alike_by if (folder / PROVENANCE).is_file() else None
-    said = basis(sizes, alike_by=_released_alike_by(folder, rows) if alike is None else alike)
+    alike = Published.read(folder).alike_by if (folder / PROVENANCE).is_file() else ""
+    said = basis(sizes, alike_by=alike)
     if searched and "--decide" in Published.read(folder).words:  # a race adds searches to those that were asked for
         said = f"At least {said}"
     if (folder / SIMULATED).is_dir():
         return f"{said} The simulated numbers are out of date; the result's folder `{SIMULATED}` has newer ones."
     kept = (folder / LIVE).is_file() and Published.read(folder).live_origin
     return f"{said} The live trials ran on earlier code than the simulated ones." if kept else said
-
-
-def _released_alike_by(folder: Path, rows: Sequence[dict[str, str]]) -> str:
-    """Up to release 0.3.0, only this sentence of the details recorded it."""
-    details = folder / "details.md"
-    text = details.read_text(encoding="utf-8") if details.is_file() else ""
-    alike = re.search(r"This grid cannot distinguish these cells by (.*): \d", text)
-    return alike[1] if alike and not _apart(rows, alike[1]) else ""
-
-
-def _apart(rows: Sequence[dict[str, str]], title: str) -> bool:
-    """Whether the intervals of two cells do not overlap. Older details call any cells with few trials alike."""
-    metrics = (name.removesuffix("_low") for name in rows[0] if name.endswith("_low"))
-    metric = next((name for name in metrics if axis_title(name) == title), "")
-    worlds = {row["world"] for row in rows}
-    spans = [
-        (float(row[f"{metric}_low"]), float(row[f"{metric}_high"]))
-        for row in rows
-        if row.get(f"{metric}_low") and row.get(f"{metric}_high") and int(row["complete"]) >= FEWEST
-        if row["world"] == "simulated" or len(worlds) == 1
-    ]
-    return bool(spans) and min(high for _, high in spans) < max(low for low, _ in spans)
 
 
 def write_basis(folder: Path) -> None:

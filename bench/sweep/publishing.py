@@ -213,7 +213,7 @@ def _probes(result: SweepResult) -> dict[tuple[int, str], list[Row]]:
 
 def _size(ran: Description, cells: Sequence[Cell], trials: dict[tuple[int, str], list[Row]]) -> list[str]:
     """The options that run these trials again. Drops the last pass over the cells if a budget cut it short."""
-    if ran.cluster_failed:
+    if ran.ended_early:
         raise UsageError("nothing is published, as the live trials ended early: resume the run without --publish")
     if ran.searches is not None or ran.decide:
         live_words = ["--live", str(ran.live)] if ran.live else ["--no-live"]

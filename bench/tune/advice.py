@@ -26,7 +26,7 @@ from ..units import plural
 from . import metrics
 from .conditions import by_condition, under
 from .confirming import NOT_HELD, OUTSIDE, Again, Contest, apart
-from .goals import in_words, labels_of
+from .goals import labels_of
 from .log import harm_of
 from .outcome import Comparison, Estimate, Finalist, Kept, StudyResult, interval_name
 from .search import excess
@@ -194,7 +194,7 @@ def _quoted(names: Sequence[str]) -> str:
 
 def _noun(name: str, labels: Mapping[str, str]) -> str:
     """A bad outcome or a constraint, after ``their``."""
-    return f"risk of {in_words(name, labels) if name in labels or ' ' in name else outcome_noun(name)}"
+    return f"risk of {labels.get(name, name) if name in labels or ' ' in name else outcome_noun(name)}"
 
 
 def with_harm(
@@ -248,7 +248,7 @@ def _doubts(best: Finalist, labels: Mapping[str, str], unresolved: Collection[st
                 f"where {kept.tolerated:.0%} is tolerated"
             )
             lines.append(
-                f"{UNSETTLED} '{in_words(name, labels)}' occurred in {kept.broken} of {kept.trials} trials, {doubt}; "
+                f"{UNSETTLED} '{labels.get(name, name)}' occurred in {kept.broken} of {kept.trials} trials, {doubt}; "
                 f"{more} settle it."
             )
     return lines
@@ -277,9 +277,9 @@ def _how(kept: Kept) -> str:
     return "by calculation" if kept.computed else f"in {kept.broken} of {plural(kept.trials, 'trial')}"
 
 
-def ruled_out_by(each: Finalist, labels: Mapping[str, str] | None = None) -> list[str]:
+def ruled_out_by(each: Finalist, labels: Mapping[str, str]) -> list[str]:
     """The names of the constraints that a finalist broke, and of its bad outcomes."""
-    broken = [in_words(name, labels) for name, kept in each.constraints.items() if kept.word in ("broken", "unlikely")]
+    broken = [labels.get(name, name) for name, kept in each.constraints.items() if kept.word in ("broken", "unlikely")]
     return [*broken, *(_NO_OUTCOMES.get(name) or outcome_noun(name) for name in each.aside)]
 
 
@@ -296,13 +296,13 @@ def _faults(row: Again, each: Finalist, study: Study) -> list[str]:
     }
     unresolved = open_constraints(row.found, study)
     said = [
-        f"had {in_words(name, labels)} {_how(kept)}{unfit.get(name, '')}{where.get(name, '')}"
+        f"had {labels.get(name, name)} {_how(kept)}{unfit.get(name, '')}{where.get(name, '')}"
         if kept.trials
-        else f"may have {in_words(name, labels)}, which no trial measured{where.get(name, '')}"
+        else f"may have {labels.get(name, name)}, which no trial measured{where.get(name, '')}"
         for name, kept in each.constraints.items()
         if kept.word in ("broken", "unlikely", "unknown") and name not in unresolved
     ]
-    said += [f"may have {in_words(name, labels)}, which these trials cannot tell" for name in unresolved]
+    said += [f"may have {labels.get(name, name)}, which these trials cannot tell" for name in unresolved]
     said += [_NO_OUTCOMES.get(name) or _outcome(name, row, study) for name in each.aside]
     return said + [f"had no trial that measured {o.title}" for o in study.objectives if not each.objectives[o.name].n]
 
@@ -347,7 +347,7 @@ def caveats(contest: Contest, found: Sequence[Finalist], best: Finalist) -> list
     own = found.index(best)
     said = []
     # The sentence on the longer trials already names the rate that did not hold.
-    out = [at for at, each in enumerate(found) if rows[at].held is not False and ruled_out_by(each)]
+    out = [at for at, each in enumerate(found) if rows[at].held is not False and ruled_out_by(each, {})]
     out = [at for at in out if found[at] is not baseline(found, best)]  # the gain over it has its own sentence
     out = [at for at in out if study.command or found[at].aside]  # the table shows what a script's constraints cost
     for column, objective in enumerate(study.objectives):

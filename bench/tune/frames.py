@@ -7,8 +7,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from .. import display
-from ..results.harmed import COLUMNS
-from ..results.own import OVER_AXES
+from ..results.own import IDENTITY
 from ..results.store import all_columns
 from ..stats.contest import Form
 from .log import Log
@@ -21,10 +20,6 @@ if TYPE_CHECKING:
 
 def _phase(seed: int) -> str:
     return "sustain" if seed > LONG else "confirm" if seed > FRESH else "search"
-
-
-_KEPT = OVER_AXES | {*COLUMNS}
-"""Released: these columns keep their meaning beside an objective of the same name, which replaces any other."""
 
 
 @dataclass(frozen=True)
@@ -54,17 +49,17 @@ class StudyRun:
         """One row per trial: the parameters, ``phase``, the columns of a sweep, and each objective and constraint.
 
         ``phase`` is ``search``, ``confirm`` for the fresh seeds on which the recommendation rests, or ``sustain`` for
-        the longer trials that show whether a rate holds.
+        the longer trials that show whether a rate holds. An objective replaces a built-in metric of the same name.
         """
         import pandas as pd
 
-        rows = []
+        rows, kept = [], (*IDENTITY, *self.result.hidden_objectives)
         for each in Log(self.folder).of_version(self.result.version):
             row = {**each.point, "phase": _phase(each.seed), "seed": each.seed}
             row |= {"trial": each.trial, "verdict": each.verdict, "error": each.error}
             if each.result is not None:
                 row |= all_columns(each.result)
-            row |= {name: each.figure(name) for name in each.figures if name not in row or name not in _KEPT}
+            row |= {name: each.figure(name) for name in each.figures if name not in row or name not in kept}
             rows.append(row | each.point)  # a parameter keeps its name if a metric has the same
         return pd.DataFrame(rows)
 

@@ -9,7 +9,6 @@ from typing import Any
 
 from ..checkers.harm import WORDS as HARMS
 from ..errors import UsageError
-from ..report import earlier_answers
 from ..report.sentences import wording
 from ..report.tables.model import number_text
 from ..stats.rare import Lengths, longer
@@ -168,17 +167,3 @@ def labels_of(study: Study) -> dict[str, str]:
         name_of(each): wording.breach(each.key, each.written, each.more) if each.written else name_of(each)
         for each in study.bounds
     }
-
-
-def in_words(name: str, labels: Mapping[str, str] | None = None) -> str:
-    """The name of a constraint as a sentence shows it. Studies up to release 0.4.0 stored no ``labels``.
-
-    >>> in_words("a breach of needless_elections <= 0"), in_words("lost writes")
-    ('needless elections', 'lost writes')
-    >>> in_words("a breach of p99_s <= 20ms")
-    'p99 above 20ms'
-    """
-    if labels is not None:
-        return labels.get(name, name)
-    found = earlier_answers.BREACH.fullmatch(name)
-    return wording.breach(found["key"], found["limit"], found["sign"] == ">=") if found else name

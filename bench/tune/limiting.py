@@ -11,7 +11,7 @@ from ..units import plural
 from . import metrics
 from .conditions import by_condition, conditions_text, under
 from .confirming import Again
-from .goals import in_words, labels_of
+from .goals import labels_of
 from .log import Measurement
 from .outcome import Finalist
 from .search import ALWAYS, Search, excesses, signed, value
@@ -69,6 +69,6 @@ def _failures(found: Sequence[Measurement], study: Study, shared: Sequence[str])
     """The constraints that these trials break, and their bad outcomes that the recommended setting avoids."""
     names = [*ALWAYS, *(each.name for each in study.constraints)]
     labels = labels_of(study)
-    broken = [in_words(name, labels) for name, excess in zip(names, excesses(found, study), strict=True) if excess > 0]
+    broken = [labels.get(name, name) for name, excess in zip(names, excesses(found, study), strict=True) if excess > 0]
     bad = [name for name, has in metrics.outcomes(found, study).items() if has and name not in shared]
     return broken or [*map(outcome_noun, bad)]

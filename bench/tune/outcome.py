@@ -11,7 +11,7 @@ import msgspec
 from .. import display
 from ..checkers.harm import Harm
 from ..errors import UsageError
-from ..files.text import json_text
+from ..files.stored import read_stored
 from ..report.sentences.wording import MARKS
 from ..results.decision import Judgement
 from ..results.files import has_content, without_description
@@ -27,6 +27,7 @@ from .log import Number, harm_of, read, written
 from .resampling import Stability
 from .search import ALWAYS, Search
 from .study import YOURS, Sampler, Study, shown_name
+from .upgrades import upgrade_study
 
 SCHEMA_VERSION = 1
 FILE = "study.json"
@@ -247,8 +248,10 @@ class StudyResult(msgspec.Struct, frozen=True, kw_only=True):
             declares, and a resumed study repeats these sizes on any machine.
         decision: who leads, who is ruled out and why; None if all trials were void, and up to release 0.4.0.
         doubts, extremes: which lines of the answer doubt a constraint, and which name the best for one objective.
-        labels: what readers see of the constraints that are bounds of ``want``; None up to release 0.4.0.
+        labels: what readers see of the constraints that are bounds of ``want``.
         curves: with the sampler ``fit``, the fit along each numeric parameter.
+        hidden_objectives: objectives and constraints whose columns hold the built-in metric of that name. Only studies
+            up to release 0.6.0 have any.
     """
 
     schema_version: int = SCHEMA_VERSION
@@ -311,8 +314,9 @@ class StudyResult(msgspec.Struct, frozen=True, kw_only=True):
     decision: Judgement | None = None
     doubts: tuple[int, ...] = ()
     extremes: tuple[int, ...] = ()
-    labels: dict[str, str] | None = None
+    labels: dict[str, str] = {}
     curves: tuple[Curve, ...] = ()
+    hidden_objectives: tuple[str, ...] = ()
 
     @property
     def mark(self) -> str:
@@ -358,11 +362,6 @@ class StudyResult(msgspec.Struct, frozen=True, kw_only=True):
     def _repr_html_(self) -> str:
         return display.as_html(self)
 
-    def statistic(self, note: ObjectiveNote) -> str:
-        """What the finalists' estimates of an objective are. Earlier releases stored a mean of few trials."""
-        means = any(each.objectives[note.name].method == "t" for each in self.finalists)
-        return "mean" if means else note.statistic
-
     @classmethod
     def begun_in(cls, folder: Path | None) -> StudyResult | None:
         """As :meth:`load`, for resuming: None if the folder has no description, or an empty one."""
@@ -379,7 +378,7 @@ class StudyResult(msgspec.Struct, frozen=True, kw_only=True):
         if not has_content(file):
             raise without_description(folder, FILE)
         try:
-            return msgspec.json.decode(json_text(file), type=cls)
+            return read_stored(file, cls, upgrade_study)
         except OSError as error:
             raise UsageError(f"{file} cannot be read: {error.strerror}") from None
         except msgspec.MsgspecError as error:

@@ -13,7 +13,6 @@ import msgspec
 
 from ..checkers.harm import Harm
 from ..files.text import json_text
-from ..report import earlier_answers
 from ..report.pages.first_screen import Opening
 from ..report.render import deciding, draw, write_page
 from ..report.sentences.basis import basis
@@ -29,7 +28,6 @@ from ..trial import Result
 from ..units import plural
 from . import benchmark
 from .advice import ruled_out_by, spanned, text_of
-from .goals import in_words
 from .live import LiveResult
 from .log import read
 from .outcome import Estimate, Finalist, Kept, ObjectiveNote, StudyResult
@@ -116,18 +114,15 @@ def opening(result: StudyResult, folder: Path | None = None) -> Opening:
         label = each.settings if each.name == YOURS else each.title
         rows.append(Choice(label, tuple(cells), each.name == YOURS, each.name == result.recommended))
     titles = [f"{note.title}{' (worst case)' * bool(result.across)}" for note in notes]
-    titles += [f"trials with {in_words(name, result.labels)}" for name in bounds]
+    titles += [f"trials with {result.labels.get(name, name)}" for name in bounds]
     columns = (*titles, *["harm"] * harmed, *["why it is ruled out"] * ruled_out)
     lines = result.answer or ("The study has not ended yet.",)
-    doubting, extremes = result.doubts, result.extremes
-    if result.decision is None:
-        doubting, extremes = earlier_answers.lines_of_a_study(lines)
     # A recommendation that may break a constraint must not hide that in a folded part.
-    doubts = [line for at, line in enumerate(lines) if at in doubting]
-    said = [line for at, line in enumerate(lines) if at not in doubting]
+    doubts = [line for at, line in enumerate(lines) if at in result.doubts]
+    said = [line for at, line in enumerate(lines) if at not in result.doubts]
     if result.failed:
         doubts.append(f"{plural(result.failed, 'trial')} failed, so a better candidate may have been missed.")
-    end = min(extremes, default=len(said))  # the table has those, and the doubts come after them
+    end = min(result.extremes, default=len(said))  # the table has those, and the doubts come after them
     note = basis((("live" if result.real else "simulated", each.trials) for each in result.ranked), "finalist")
     found = Opening.of(said[:end], Comparison(columns, tuple(rows)), note, doubts)
     found = replace(found, rest=(*found.rest, *said[end:]), facts=result.stated, mark=result.mark)
@@ -179,10 +174,10 @@ def _violations(folder: Path, result: StudyResult) -> list[tuple[str, str]]:
 # --- tables ---------------------------------------------------------------------------------------------------------
 
 
-def _estimate(found: Estimate, note: ObjectiveNote, statistic: str) -> Cell:
+def _estimate(found: Estimate, note: ObjectiveNote) -> Cell:
     value = found.number
     sortable: float | str = "" if math.isnan(value) else min(value, 1e300)
-    title = f"{statistic} of {plural(found.n, 'trial')}"
+    title = f"{note.statistic} of {plural(found.n, 'trial')}"
     text, _, span = spanned(found, note.unit).partition(" (")
     span = span if note.unit == "s" else span.replace(f" {note.unit})", ")")  # it stands behind the value
     return Cell(f"{text}\n({span}" if span else text, sortable, "number", title)
@@ -241,9 +236,9 @@ def finalist_table(result: StudyResult) -> Table:
             Column("candidate", numeric=False),
             Column("", numeric=False),
             Column("settings", numeric=False),
-            *(Column(o.title, f"{result.statistic(o)} with its {result.interval}") for o in result.objectives),
+            *(Column(o.title, f"{o.statistic} with its {result.interval}") for o in result.objectives),
             *[_HARM] * measured,
-            *(Column(in_words(name, result.labels), "trials that broke it") for name in constraints),
+            *(Column(result.labels.get(name, name), "trials that broke it") for name in constraints),
             Column("void", "trials whose metrics are meaningless"),
         ]
     )
@@ -254,7 +249,7 @@ def finalist_table(result: StudyResult) -> Table:
                 Cell(shown_name(each.name), each.name),
                 Cell(_remark(each, result), look=chosen if each.name == result.recommended else "remark"),
                 Cell(each.settings.replace(", ", "\n"), each.settings, "lines"),
-                *(_estimate(each.objectives[note.name], note, result.statistic(note)) for note in result.objectives),
+                *(_estimate(each.objectives[note.name], note) for note in result.objectives),
                 *[_harm(each.harmful, each.trials, each.harm)] * measured,
                 *(_constraint(each.constraints[name]) for name in constraints),
                 Cell(str(each.void), each.void, "number"),
@@ -299,7 +294,7 @@ def tried_table(result: StudyResult) -> Table:
         ]
     )
     for each in result.tried[:MOST_TRIED]:
-        broken = [in_words(name, result.labels) for name, excess in each.excess.items() if excess > 0]
+        broken = [result.labels.get(name, name) for name, excess in each.excess.items() if excess > 0]
         broken += map(outcome_noun, each.aside)
         remark = shown_name(each.default or "")
         if not each.seeds:

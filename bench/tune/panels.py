@@ -39,14 +39,14 @@ def panels(result: StudyResult) -> list[Panel]:
         listed.append(
             Panel(
                 f"{_capital(only.title)}, on fresh seeds",
-                f"The {result.statistic(only)} over trials with its {result.interval}. Filled: not ruled out. "
+                f"The {only.statistic} over trials with its {result.interval}. Filled: not ruled out. "
                 f"Diamonds: defaults of systems. Ringed: {result.mark}.{undetected}",
                 lambda: _single(result),
             )
         )
     for x, y in itertools.combinations(range(len(result.objectives)), 2):
         first, second = result.objectives[x], result.objectives[y]
-        statistics = " and ".join(dict.fromkeys(map(result.statistic, (first, second))))
+        statistics = " and ".join(dict.fromkeys((first.statistic, second.statistic)))
         listed.append(
             Panel(
                 f"{_capital(first.title)} against {second.title}",

@@ -163,6 +163,7 @@ sweep = Sweep(
     measure=measure,
     seeds=10,
     metric="served",
+    maximised=("served",),
     conclude=conclude,
     axes={
         "system": "The system on five servers: Raft (raft), majority registers without a leader (abd), or a "

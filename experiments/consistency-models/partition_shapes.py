@@ -178,6 +178,7 @@ sweep = Sweep(
     measure=measure,
     seeds=15,  # the clients' random sides make the share served vary widely
     metric="served",
+    maximised=("served",),
     conclude=conclude,
     axes={
         "system": "The system on five servers: Raft (raft), majority registers without a leader (abd), or a "

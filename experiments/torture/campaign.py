@@ -80,6 +80,7 @@ sweep = Sweep(
     measure=measure,
     seeds=200,
     metric="served",
+    maximised=("served",),
     conclude=conclude,
     axes={"protocol": "Protocol that is tortured. `bench list` shows all."},
 )

@@ -109,7 +109,8 @@ def ranking(result: SweepResult, metric: str | None = None, q: float = 0.5, runt
         runtime: ``sim`` or ``ray``; None: simulated trials where there are any.
     """
     metric = metric or result.description.metric
-    highest = stored_measure(metric, (row.result for row in result.rows)).maximise
+    trials = (row.result for row in result.rows)
+    highest = metric in result.description.maximised or stored_measure(metric, trials).maximise
     runtime = runtime or ("sim" if any(row.result.runtime == "sim" for row in result.rows) else "ray")
     found = rank(samples(result, metric, runtime), axis_title(metric), q=q, highest=highest)
     return replace(found, ruled_out=_ruled_out(result, runtime))

@@ -9,12 +9,12 @@ from pathlib import Path
 import pytest
 
 from bench import load, make_trial, run_sweep
-from bench.cli.axes import NO_PLACEHOLDERS, Subject
+from bench.cli.axes import Subject
 from bench.cli.sweep_from_arguments import protocol_sweep
 from bench.errors import UsageError
 from bench.faults.notation import format_fault
 from bench.report.sentences.recommendation import recommendation
-from bench.results.own import OVER_AXES
+from bench.results.own import IDENTITY
 from bench.results.store import RunFolder, metrics
 from bench.sweep import Options, Sweep, summarize
 
@@ -97,8 +97,7 @@ def test_a_script_keeps_its_own_axis_fault():
     ("arguments", "said"),
     [
         ("raft --fault 'crash {who} at 1s'", "{who} has no values: add who="),
-        ("raft latency=1ms,2ms --fault 'slow-link n1 by {latency} at 1s for 1s'", "the option --latency"),
-        ("raft detect=1s,2s --fault 'crash n1 at {detect}'", "the column detect_s"),
+        ("raft trial=1s,2s --fault 'crash n1 at {trial}'", "the column trial"),
         ("raft who=n1 --fault 'crash {who at 1s'", "malformed placeholder"),
         ("raft t=1,2 --fault 'crash n1 at {t}'", "1s or 1ms?"),
         ("raft t=1s,1000ms --fault 'crash n1 at {t}'", "1 s twice"),
@@ -129,12 +128,11 @@ def test_a_size_that_one_protocol_refuses_is_still_tried_with_the_other():
     assert [tuple(cell.point.values()) for cell in found] == [("raft", 3, ""), ("raft", 5, ""), ("paxos", 5, 4)]
 
 
-def test_no_later_column_option_or_parameter_displaces_a_placeholder():
+def test_no_column_option_or_parameter_displaces_a_placeholder():
     subject = Subject(("raft",))
-    options = [name for name, option in subject.varied.items() if option not in NO_PLACEHOLDERS]
+    options = list(subject.varied)
     expected = cells(["raft"], {}, fault=("crash n1 at 1s",))[0].template
-    assert (len(NO_PLACEHOLDERS), len(OVER_AXES)) == (31, 46), "these lists never grow"
-    for column in {*metrics(), *options, *subject.parameters} - OVER_AXES:
+    for column in {*metrics(), *options, *subject.parameters} - set(IDENTITY):
         for name in {column, column.removesuffix("_s")}:
             (cell,) = cells(["raft"], {name: "1s"}, fault=(f"crash n1 at {{{name}}}",))
             assert cell.template == expected, name

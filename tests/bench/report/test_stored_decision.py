@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from pathlib import Path
 
 import msgspec
 import pytest
 
 from bench.report.pages import markdown
-from bench.report.render import Kept
+from bench.report.render import Kept, kept_in
 from bench.report.sentences.capacity import limit_text
 from bench.report.sentences.conclusions import concluded
 from bench.report.tables.latex import tabular
@@ -49,8 +50,10 @@ def test_the_markdown_of_an_undecided_sweep_has_the_command() -> None:
     assert "To decide: `bench sweep raft --out nowhere --decide`" in markdown.text(UNDECIDED, stored("Too early."))
 
 
-def test_a_run_without_a_decision_or_with_more_trials_is_judged_when_it_is_opened() -> None:
-    top = Kept("Undecided, in the words of an earlier release.", (), ()).opening(UNDECIDED)
+def test_a_run_without_a_decision_or_with_more_trials_is_judged_when_it_is_opened(tmp_path: Path) -> None:
+    earlier = {"answer": "Undecided, in the words of an earlier release.", "details": [], "figures": []}
+    (tmp_path / "conclusion.json").write_bytes(msgspec.json.encode(earlier))
+    top = kept_in(tmp_path).opening(UNDECIDED)
     assert "Undecided between nodes 1 and 2" in top.lead and top.scores.recommended == (1,) and top.command
     assert "Choose nodes 2" in stored("Too early to say.").opening(by_nodes(cell(0.5), cell(0.1))).lead
 

@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+import json
 import math
+from dataclasses import replace
+from pathlib import Path
 
 import pytest
 
@@ -14,9 +17,9 @@ from bench.report.benchmark.table import scores_of
 from bench.report.pages.downloads import cells_frame
 from bench.report.plotting.request import Request, requested
 from bench.report.tables.model import cell_table
-from bench.results.own import OVER_AXES
+from bench.results.own import IDENTITY
 from bench.results.result import SweepResult, observed, observed_value
-from bench.results.store import metrics
+from bench.results.store import RunFolder, metrics
 from bench.summary import summarize
 from bench.summary.metrics import own_measure, short_names
 from bench.summary.thresholds import Threshold
@@ -73,7 +76,24 @@ def test_only_the_ending_of_its_name_says_what_it_is() -> None:
         assert (found.title, found.unit) == (name.replace("_", " "), "")
         assert not (found.maximise or found.harm or found.always)
     assert (own_measure("lag_s").unit, own_measure("hit_share").unit) == ("s", "share")
-    assert own_measure("writes_ops_s").maximise and own_measure("served").maximise
+    assert own_measure("writes_ops_s").maximise and not own_measure("served").maximise
+
+
+def test_a_script_declares_of_which_metrics_more_is_better() -> None:
+    cells = [[measured(each, {"served": value}) for each in cell()] for value in (0.5, 0.9)]
+    assert summarize(by_nodes(*cells, metric="served")).winner.point == {"nodes": 1}
+    assert summarize(by_nodes(*cells, metric="served", maximised=("served",))).winner.point == {"nodes": 2}
+
+
+def test_a_sweep_of_an_earlier_release_keeps_its_columns_and_its_order(tmp_path: Path) -> None:
+    point = {"events": "many", "p95_s": "some"}
+    stored = json.dumps({"name": "old", "question": "?", "points": [point], "metric": "served"})
+    (tmp_path / "sweep.json").write_text(stored)
+    description = RunFolder(tmp_path).description()
+    assert description is not None and "served" in description.maximised
+    result = replace(swept([(point, cell())]), description=description)
+    assert result.frame().loc[0, list(point)].to_dict() == {"events": result.rows[0].result.events, "p95_s": "some"}
+    assert (tmp_path / "sweep.json").read_text() == stored
 
 
 def test_the_tables_show_it_without_the_unit_of_the_built_in_one() -> None:
@@ -120,5 +140,5 @@ def test_a_comparison_compares_it(name: str) -> None:
 
 
 def test_an_axis_keeps_its_values() -> None:
-    point = dict.fromkeys(set(BUILT_IN) - OVER_AXES, 7)
+    point = dict.fromkeys(set(BUILT_IN) - set(IDENTITY), 7)
     assert swept([(point, measuring({}))]).frame().loc[0, list(point)].to_dict() == point

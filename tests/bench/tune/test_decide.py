@@ -198,5 +198,8 @@ def test_a_default_is_compared_by_the_rule_that_chooses(tmp_path: Path) -> None:
 def test_a_page_shows_the_stored_words_for_a_bound(tmp_path: Path) -> None:
     found = run(sizes(1.0, 20.0, spread=0.1), tmp_path, want="cost <= 5").result
     assert found.labels == {found.constraints[0]: "cost above 5"}
-    for labels, said in (({found.constraints[0]: "too costly"}, "too costly"), (None, "cost above 5")):
-        assert f"ruled out because of {said}" in page(msgspec.structs.replace(found, labels=labels), tmp_path)
+    relabelled = msgspec.structs.replace(found, labels={found.constraints[0]: "too costly"})
+    assert "ruled out because of too costly" in page(relabelled, tmp_path)
+    earlier = {name: value for name, value in msgspec.to_builtins(found).items() if name != "labels"}
+    (tmp_path / "study.json").write_bytes(msgspec.json.encode(earlier))
+    assert type(found).load(tmp_path).labels == found.labels

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 from pathlib import Path
+from typing import Any
 
 import pytest
 
@@ -13,8 +14,9 @@ from bench.stats.rare import Lengths
 from bench.summary.goals import goal_of
 from bench.tune import Constraint, Objective, Rate, Study, StudyResult, TuneOptions, tune
 from bench.tune.api import resolve
-from bench.tune.goals import in_words, name_of, parse, weaker
+from bench.tune.goals import name_of, parse, weaker
 from bench.tune.scripts import load
+from bench.tune.upgrades import upgrade_study
 from tests.bench.tune import studies
 
 
@@ -184,8 +186,11 @@ def test_an_assumed_stall_counts_as_the_longest_of_a_month(election: Study) -> N
         ("throughput >= 100", "throughput below 100"),
     ],
 )
-def test_a_broken_bound_is_told_in_words(goal: str, said: str) -> None:
-    assert in_words(name_of(goal_of(goal).bounds[0])) == said
+def test_a_bound_of_an_earlier_release_gets_its_label(goal: str, said: str) -> None:
+    name = name_of(goal_of(goal).bounds[0])
+    earlier: dict[str, Any] = {"constraints": [name]}
+    upgrade_study(earlier)
+    assert earlier["labels"] == {name: said}
 
 
 def test_one_in_every_trial_is_not_offered_as_somewhat_more_than_none(tmp_path: Path) -> None:
