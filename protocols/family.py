@@ -175,7 +175,7 @@ class Opinions:
     incidental: bool = False
 
 
-@dataclass(frozen=True)
+@dataclass(frozen=True, kw_only=True)
 class Family:
     """A protocol as the bench sees it. Only ``name``, ``server`` and ``client`` are required.
 
@@ -187,165 +187,181 @@ class Family:
         server_config, client_config: frozen Structs with a default for every field and a ``validate(nodes)`` method
             that raises ``ValueError`` with one sentence. Their field names are the protocol's parameters. The default
             is the type with which the node class annotates ``config``, or else no parameters.
-        invariants: makes a fresh set of checks for one run.
-        mutants: classic mistakes.
+        aliases: further names of parameters, each with the field that it sets. One sweep then reaches the same timer in
+            protocols whose papers name it differently.
+        background: parameters in seconds that no client ever waits for, such as how long a key is retained. The time
+            allowed for liveness and the clients' timeouts are derived from all others whose names end in ``_s``.
+        kind: of the workload that its clients are given unless another is asked for (:mod:`bench.workload`).
+        functions: what the client understands of registers (``read``, ``write``, ``cas``, ``delete``).
         model: what every history satisfies: the name of a model of :mod:`bench.checkers.registry` (``register``: read,
             write, cas on each key, linearizable), or ``none``; where that depends on the parameters, a function of the
             server's and the client's configuration and the number of servers to the names of all that they promise.
-        functions: what the client understands of registers (``read``, ``write``, ``cas``, ``delete``).
-        leader: whether a server's view says that it leads; None for protocols without one.
-        recovery: names of the marks that end the parts of an outage: (detect, elect, commit).
-        tolerates: how many of n servers may be down with the rest still live.
-        lives_partitioned: whether, with these server parameters, the protocol promises to serve while a majority is
-            connected although one server is cut off, wholly or one way.
-        timescale: the shortest timeout, in seconds, of servers with these parameters: on a network whose delays come
-            near it the protocol promises safety only.
-        glance: what is drawn of a server's view when a run is played back; None: its plain fields, as text.
-        reconfigures: whether the operator can add and remove servers while it runs.
-        converged: why servers differ that should not, from their views, in a few words; empty if they do not. None for
-            protocols whose servers need not become equal.
-        converges: whether servers with these parameters become equal, all up and connected, without another operation.
-        lagging: which server is behind the others, from the views of all, in a few words; empty if none is. After a
-            simulated trial with faults, servers must catch up without further operations. They get more time while
-            these words change, so they should name the position. None: that is not promised.
-        opinions: for protocols whose servers detect failures of each other.
-        lies: what a Byzantine server may do; empty for protocols that nobody has thought about in this way.
-        liars: how many of n servers may tell all these lies, the same ones throughout, with every promise kept.
-        variants: parameters that a torture run picks from, one set a seed, so that rare paths are common somewhere.
-        kind: of the workload that its clients are given unless another is asked for (:mod:`bench.workload`).
         kinds: further kinds that they serve, and the models that every history of each satisfies, or a function of the
             parameters to them, as ``model`` may be.
-        undrawn: those of ``kinds`` that torture trials never choose. A kind that a released protocol learns goes here,
-            so that its seeds keep their trials.
-        weights: how many times as often as others torture trials draw each mix of a kind, if not once.
         beyond: models of registers or events that a run is measured by, no verdict, where its parameters promise less.
-        lingers: seconds for which servers with these parameters may put work off, as until the next poll: a run that is
-            judged by its events rests so much longer before it ends.
-        clock_error: for protocols that assume bounded clocks: seconds by which each may be off the true time with these
-            server parameters (None: by any amount). Torture trials and ``--nemesis`` stay within it.
-        background: parameters in seconds that no client ever waits for, such as how long a key is retained. The time
-            allowed for liveness and the clients' timeouts are derived from all others whose names end in ``_s``.
-        backpressure: the mark that a server makes when it refuses an operation because a bounded buffer is full. After
-            that it owes no service during a partition, only after the heal.
+        values: whether clients send all bytes of a register's value, or only the number in the first eight.
+        expects_absence: whether a compare-and-set can expect that a key is absent. If not, the load expects 0 in its
+            place, which it never writes.
         reads: (server config, client config, servers) -> :data:`Reads`. None: ``current`` of one server, else ``any``.
         allows: (server config, client config, servers, kind of workload) -> for each harm that these parameters allow,
             the reason as a clause that follows "because" and names the setting.
-        knobs: extreme values of parameters, such as a cache of 2 entries or a timeout of one round trip. Some torture
-            seeds set a random subset of them on top of the variant, and skip values that ``validate`` refuses.
-        drift_ppm: (server config, client config) -> by how many parts per million each clock may run fast or slow with
-            every promise kept. Some torture seeds drive the clocks of all nodes to that bound. 0: no bound is stated.
-        audits: makes a fresh set of checks of single nodes for one simulated run; see :mod:`protocols.audit`.
-        all_to_all: whether every server may send to all others, or keeps track of them. Memory or time then grows with
-            the square of their number, and a trial with too many links is refused.
-        stops_without_disk: whether a server that has lost its disk stays silent for good. Then a scheduled
-            ``lose-disk`` may hit one server even where ``tolerates`` is 0, and the run is judged for safety only.
-        external: prefixes of stored keys that stand for storage outside the protocol, such as the resource that a lock
-            guards. A server that loses its disk keeps them.
-        authenticated: parameters with which messages in another server's name change nothing. Some torture seeds set
-            them, and let a server tell the ``lies`` of that kind.
-        caveat: (server config, client config, servers) -> why a run with faults may show less harm than the real system
-            would do with these parameters; empty if there is no such reason. ``bench run`` prints it as a note.
-        without_disks: for protocols that acknowledge a write from one disk and serve on after its loss: each promised
-            model of a kind that this breaks, and the weaker one that judges a trial with a ``lose-disk`` in its place.
-        fills_without_disk: whether a server that has lost its disk keeps the buffer behind ``backpressure`` from ever
-            draining. A run in which both happened owes no service afterwards, and is judged for safety only.
-        weighs: whether a simulated run estimates the bytes between servers during the load, as the metric
-            ``load.bytes``. That costs time for every message.
-        measures: server config -> what its marks let :mod:`bench.metrics.tradeoffs` count: ``waits``, ``refusals``,
-            ``work``, ``streams`` or ``paths``.
-        stated: server config -> sentences that a report must show beside its numbers, such as an assumed service time.
         in_run: (server config, client config, servers, kind of workload, what happened) -> the
             :class:`protocols.risks.Promise` of one run, for settings that promise less only because of a fault.
         risky_marks: the marks that ``in_run`` finds among what happened, if a node made them.
+        without_disks: for protocols that acknowledge a write from one disk and serve on after its loss: each promised
+            model of a kind that this breaks, and the weaker one that judges a trial with a ``lose-disk`` in its place.
+        tolerates: how many of n servers may be down with the rest still live.
+        tolerated_crashes: (server config, client config, servers) -> how many servers may crash at once, whichever they
+            are, with every request served after the failover. None: not declared. The conformance battery tests it.
+        quorum: (server config, servers) -> how many servers a leader needs to go on, itself included. None: a majority.
+            An election is not needless if faults left the leader fewer.
         excludes: faults outside the protocol's failure model, which the torture and ``--nemesis`` leave out:
             kinds such as ``lose-disk`` or ``clock-jump``, and ``one-way`` for links that work in one direction only.
-        expects_absence: whether a compare-and-set can expect that a key is absent. If not, the load expects 0 in its
-            place, which it never writes.
+        reconfigures: whether the operator can add and remove servers while it runs.
+        stops_without_disk: whether a server that has lost its disk stays silent for good. Then a scheduled
+            ``lose-disk`` may hit one server even where ``tolerates`` is 0, and the run is judged for safety only.
+        fills_without_disk: whether a server that has lost its disk keeps the buffer behind ``backpressure`` from ever
+            draining. A run in which both happened owes no service afterwards, and is judged for safety only.
+        external: prefixes of stored keys that stand for storage outside the protocol, such as the resource that a lock
+            guards. A server that loses its disk keeps them.
+        clock_error: for protocols that assume bounded clocks: seconds by which each may be off the true time with these
+            server parameters (None: by any amount). Torture trials and ``--nemesis`` stay within it.
+        drift_ppm: (server config, client config) -> by how many parts per million each clock may run fast or slow with
+            every promise kept. Some torture seeds drive the clocks of all nodes to that bound. 0: no bound is stated.
+        lies: what a Byzantine server may do; empty for protocols that nobody has thought about in this way.
+        liars: how many of n servers may tell all these lies, the same ones throughout, with every promise kept.
+        authenticated: parameters with which messages in another server's name change nothing. Some torture seeds set
+            them, and let a server tell the ``lies`` of that kind.
+        timescale: the shortest timeout, in seconds, of servers with these parameters: on a network whose delays come
+            near it the protocol promises safety only.
+        ready: a mark that every server makes once it can serve, for protocols that have no single leader to wait for.
+            The load begins when all servers have made it.
+        lives_partitioned: whether, with these server parameters, the protocol promises to serve while a majority is
+            connected although one server is cut off, wholly or one way.
+        backpressure: the mark that a server makes when it refuses an operation because a bounded buffer is full. After
+            that it owes no service during a partition, only after the heal.
         starves: (server config, clients, marks made late in the wait for service) -> why these settings promise so many
             clients no progress; empty if they do. With a reason, unserved clients are no violation of liveness.
-        aliases: further names of parameters, each with the field that it sets. One sweep then reaches the same timer in
-            protocols whose papers name it differently.
+        lingers: seconds for which servers with these parameters may put work off, as until the next poll: a run that is
+            judged by its events rests so much longer before it ends.
+        converges: whether servers with these parameters become equal, all up and connected, without another operation.
+        converged: why servers differ that should not, from their views, in a few words; empty if they do not. None for
+            protocols whose servers need not become equal.
+        lagging: which server is behind the others, from the views of all, in a few words; empty if none is. After a
+            simulated trial with faults, servers must catch up without further operations. They get more time while
+            these words change, so they should name the position. None: that is not promised.
+        invariants: makes a fresh set of checks for one run.
+        audits: makes a fresh set of checks of single nodes for one simulated run; see :mod:`protocols.audit`.
+        mutants: classic mistakes.
+        variants: parameters that a torture run picks from, one set a seed, so that rare paths are common somewhere.
+        knobs: extreme values of parameters, such as a cache of 2 entries or a timeout of one round trip. Some torture
+            seeds set a random subset of them on top of the variant, and skip values that ``validate`` refuses.
+        weights: how many times as often as others torture trials draw each mix of a kind, if not once.
+        leader: whether a server's view says that it leads; None for protocols without one.
+        leader_serves: whether requests pass through the leader. If it only keeps metadata, its region does not matter.
+        recovery: names of the marks that end the parts of an outage: (detect, elect, commit).
+        opinions: for protocols whose servers detect failures of each other.
         applied: for protocols with one replicated log, the field of a server's view that counts the entries that it has
             applied, such as ``commit`` or ``store.applied``. It gives the metric ``catch_up_s``.
         replicas_of: (server config, servers, key of a register) -> the servers that keep the key, if they never change.
             It gives the metric ``busiest_node_share``.
-        ready: a mark that every server makes once it can serve, for protocols that have no single leader to wait for.
-            The load begins when all servers have made it.
-        quorum: (server config, servers) -> how many servers a leader needs to go on, itself included. None: a majority.
-            An election is not needless if faults left the leader fewer.
-        tolerated_crashes: (server config, client config, servers) -> how many servers may crash at once, whichever they
-            are, with every request served after the failover. None: not declared. The conformance battery tests it.
+        measures: server config -> what its marks let :mod:`bench.metrics.tradeoffs` count: ``waits``, ``refusals``,
+            ``work``, ``streams`` or ``paths``.
+        weighs: whether a simulated run estimates the bytes between servers during the load, as the metric
+            ``load.bytes``. That costs time for every message.
+        all_to_all: whether every server may send to all others, or keeps track of them. Memory or time then grows with
+            the square of their number, and a trial with too many links is refused.
         datagrams: whether its real counterparts send datagrams, so that it keeps plain links beside a real server.
-        leader_serves: whether requests pass through the leader. If it only keeps metadata, its region does not matter.
+        stated: server config -> sentences that a report must show beside its numbers, such as an assumed service time.
         sized: (server config, servers) -> a sentence like those of ``stated``, if that number of servers does not mean
             what a reader would take it to mean, as when some are only spares. Otherwise empty.
-        values: whether clients send all bytes of a register's value, or only the number in the first eight.
+        caveat: (server config, client config, servers) -> why a run with faults may show less harm than the real system
+            would do with these parameters; empty if there is no such reason. ``bench run`` prints it as a note.
+        glance: what is drawn of a server's view when a run is played back; None: its plain fields, as text.
     """
 
+    # What it is.
     name: str
     summary: str = "a protocol without a summary"
     paper: str = "none"
+
+    # Its roles and their parameters.
     server: type[Node] = Node
     client: type[Node] = Node
     server_config: type[msgspec.Struct] = Parameters
     client_config: type[msgspec.Struct] = Parameters
-    invariants: Callable[[], list[Invariant]] = list
-    mutants: tuple[Mutant, ...] = ()
-    model: str | Callable[[Any, Any, int], tuple[str, ...]] = "register"
-    functions: tuple[str, ...] = ("read", "write", "cas")
-    leader: Callable[[Any], bool] | None = None
-    recovery: tuple[str, str, str] = ("suspected", "elected", "committed")
-    tolerates: Callable[[int], int] = lambda n: (n - 1) // 2
-    lives_partitioned: Callable[[Any], bool] = lambda config: True
-    timescale: Callable[[Any], float] = lambda config: 0.15
-    glance: Callable[[Any], Glance] | None = None
-    reconfigures: bool = False
-    converged: Callable[[Mapping[str, Any]], str] | None = None
-    converges: Callable[[Any], bool] = lambda config: True
-    opinions: Opinions | None = None
-    lies: tuple[Lie, ...] = ()
-    liars: Callable[[int], int] = lambda n: 0
-    variants: tuple[Mapping[str, Any], ...] = ({},)
+    aliases: Mapping[str, str] = field(default_factory=dict)
+    background: tuple[str, ...] = ()
+
+    # The workloads that it serves, and what it promises of their histories.
     kind: str = "register"
+    functions: tuple[str, ...] = ("read", "write", "cas")
+    model: str | Callable[[Any, Any, int], tuple[str, ...]] = "register"
     kinds: Mapping[str, tuple[str, ...] | Callable[[Any, Any, int], tuple[str, ...]]] = field(default_factory=dict)
     beyond: tuple[str, ...] = ()
-    lingers: Callable[[Any], float] = lambda config: 0.0
-    clock_error: Callable[[Any], float | None] | None = None
-    background: tuple[str, ...] = ()
-    backpressure: str = ""
+    values: Literal["bytes", "numbers", "unknown"] = "bytes"
+    expects_absence: bool = True
     reads: Callable[[Any, Any, int], Reads] | None = None
     allows: Callable[[Any, Any, int, str], Mapping[str, str]] | None = None
-    knobs: Mapping[str, tuple[Any, ...]] = field(default_factory=dict)
-    drift_ppm: Callable[[Any, Any], float] = lambda server, client: 0.0
-    audits: Callable[[], list[Audit]] = list
-    lagging: Callable[[Mapping[str, Any]], str] | None = None
-    stops_without_disk: bool = False
-    external: tuple[str, ...] = ()
-    authenticated: Mapping[str, Any] | None = None
-    caveat: Callable[[Any, Any, int], str] | None = None
-    undrawn: tuple[str, ...] = ()
-    without_disks: Mapping[str, str] = field(default_factory=dict)
-    weights: Mapping[str, int] = field(default_factory=dict)
-    weighs: bool = False
-    fills_without_disk: bool = False
-    measures: Callable[[Any], tuple[str, ...]] | None = None
-    stated: Callable[[Any], tuple[str, ...]] | None = None
-    all_to_all: bool = False
     in_run: Callable[[Any, Any, int, str, Happened], Promise | None] | None = None
     risky_marks: tuple[str, ...] = ()
+    without_disks: Mapping[str, str] = field(default_factory=dict)
+
+    # Its failure model.
+    tolerates: Callable[[int], int] = lambda n: (n - 1) // 2
+    tolerated_crashes: Callable[[Any, Any, int], int] | None = None
+    quorum: Callable[[Any, int], int] | None = None
     excludes: tuple[str, ...] = ()
-    expects_absence: bool = True
+    reconfigures: bool = False
+    stops_without_disk: bool = False
+    fills_without_disk: bool = False
+    external: tuple[str, ...] = ()
+    clock_error: Callable[[Any], float | None] | None = None
+    drift_ppm: Callable[[Any, Any], float] = lambda server, client: 0.0
+    lies: tuple[Lie, ...] = ()
+    liars: Callable[[int], int] = lambda n: 0
+    authenticated: Mapping[str, Any] | None = None
+
+    # When it must make progress.
+    timescale: Callable[[Any], float] = lambda config: 0.15
+    ready: str = ""
+    lives_partitioned: Callable[[Any], bool] = lambda config: True
+    backpressure: str = ""
     starves: Callable[[Any, int, Collection[str]], str] | None = None
-    aliases: Mapping[str, str] = field(default_factory=dict)
+    lingers: Callable[[Any], float] = lambda config: 0.0
+    converges: Callable[[Any], bool] = lambda config: True
+    converged: Callable[[Mapping[str, Any]], str] | None = None
+    lagging: Callable[[Mapping[str, Any]], str] | None = None
+
+    # Checks of its state in the simulator.
+    invariants: Callable[[], list[Invariant]] = list
+    audits: Callable[[], list[Audit]] = list
+
+    # What the torture tries.
+    mutants: tuple[Mutant, ...] = ()
+    variants: tuple[Mapping[str, Any], ...] = ({},)
+    knobs: Mapping[str, tuple[Any, ...]] = field(default_factory=dict)
+    weights: Mapping[str, int] = field(default_factory=dict)
+
+    # What is measured.
+    leader: Callable[[Any], bool] | None = None
+    leader_serves: bool = True
+    recovery: tuple[str, str, str] = ("suspected", "elected", "committed")
+    opinions: Opinions | None = None
     applied: str = ""
     replicas_of: Callable[[Any, tuple[str, ...], str], tuple[str, ...]] | None = None
-    ready: str = ""
-    quorum: Callable[[Any, int], int] | None = None
-    tolerated_crashes: Callable[[Any, Any, int], int] | None = None
+    measures: Callable[[Any], tuple[str, ...]] | None = None
+    weighs: bool = False
+
+    # What its links need.
+    all_to_all: bool = False
     datagrams: bool = False
-    leader_serves: bool = True
-    values: Literal["bytes", "numbers", "unknown"] = "bytes"
+
+    # What reports say and draw.
+    stated: Callable[[Any], tuple[str, ...]] | None = None
     sized: Callable[[Any, int], str] | None = None
+    caveat: Callable[[Any, Any, int], str] | None = None
+    glance: Callable[[Any], Glance] | None = None
 
     def __post_init__(self) -> None:
         if self.server_config is Parameters:

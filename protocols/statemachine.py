@@ -22,8 +22,6 @@ REPLICATED = {
     "set": ("set-by-element",),
 }
 """Kinds of workload that every replicated state machine serves beside registers, and what it promises of them."""
-UNDRAWN = ("counter", "set")
-"""Those of them that torture trials do not draw; see :attr:`protocols.family.Family.undrawn`."""
 
 
 class Command(msgspec.Struct, frozen=True, array_like=True, repr_omit_defaults=True, gc=False):

@@ -10,7 +10,7 @@ subclass of :class:`Kind` and an instance named ``KIND``; :mod:`.queue` is the s
 
 To let Raft, Paxos, Viewstamped Replication, Zab and EPaxos serve it, give each request type ``execute(data)``, its
 sequential specification, and a ``key``, from which EPaxos detects conflicts. Then add the types to ``Applicable`` in
-``protocols/requests/__init__.py``, and the kind to ``REPLICATED`` and ``UNDRAWN`` in ``protocols/statemachine.py``.
+``protocols/requests/__init__.py``, and the kind to ``REPLICATED`` in ``protocols/statemachine.py``.
 Without the latter, existing torture seeds would draw different trials.
 """
 

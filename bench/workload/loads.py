@@ -75,7 +75,7 @@ def other_mixes() -> dict[str, tuple[Kind, Mix]]:
 def served_mixes(family: Family) -> list[tuple[str, Mix]]:
     """(kind, mix) of every named workload that torture trials draw from; a mix of () is that of registers."""
     found: list[tuple[str, Mix]] = [(REGISTER, ())] if family.kind == REGISTER else []
-    for name in (each for each in family.kinds if each not in family.undrawn):
+    for name in family.kinds:
         kind = plugins.kind(name)
         taken = set(served(kind, family))
         found += [(name, mix) for mix in kind.mixes.values() if taken.issuperset(function for function, _ in mix)]

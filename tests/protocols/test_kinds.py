@@ -12,8 +12,10 @@ from bench.workload.loads import served
 from protocols.registry import MODULES, load
 from tests.effort import amount
 
+LIKE_RAFT = ("paxos", "vr", "zab", "epaxos")
+"""These execute counters and sets with the same state machine as Raft, so the quick tests leave them to Raft."""
 SERVED = [
-    pytest.param(name, kind, mix, marks=pytest.mark.long if kind in load(name).undrawn and name != "raft" else ())
+    pytest.param(name, kind, mix, marks=pytest.mark.long if kind in ("counter", "set") and name in LIKE_RAFT else ())
     for name in MODULES
     for kind in load(name).kinds
     for mix, asked in plugins.kind(kind).mixes.items()

@@ -1,7 +1,7 @@
 """EPaxos (Moraru, Andersen and Kaminsky, SOSP 2013), with the recovery of Ryabinin, Gotsman and Sutra (OPODIS 2025)."""
 
 from ...family import Family
-from ...statemachine import REPLICATED, UNDRAWN
+from ...statemachine import REPLICATED
 from .audits import audits
 from .client import Client
 from .config import ClientConfig, ServerConfig
@@ -22,7 +22,6 @@ family = Family(
     mutants=MUTANTS,
     tolerated_crashes=lambda server, client, n: (n - 1) // 2,
     kinds=REPLICATED,
-    undrawn=UNDRAWN,
     glance=glance,
     measures=lambda config: ("paths",),
     timescale=lambda config: config.recovery_s / 4,

@@ -1,7 +1,7 @@
 """Paxos (Lamport 1998, 2001): basic, as a log with a leader, and with flexible quorums (Howard et al. 2016)."""
 
 from ...family import Family
-from ...statemachine import REPLICATED, UNDRAWN
+from ...statemachine import REPLICATED
 from ..clients import ClientConfig
 from .audits import audits, lagging
 from .client import Client
@@ -30,7 +30,6 @@ family = Family(
     mutants=MUTANTS,
     tolerated_crashes=lambda server, client, n: n - max(quorums(server.phase1_quorum, server.phase2_quorum, n)),
     kinds=REPLICATED,
-    undrawn=UNDRAWN,
     leader=leads,
     glance=glance,
     applied="chosen",

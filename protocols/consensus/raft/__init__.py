@@ -1,7 +1,7 @@
 """Raft (Ongaro and Ousterhout, USENIX ATC 2014; Ongaro's dissertation, Stanford 2014)."""
 
 from ...family import Family
-from ...statemachine import REPLICATED, UNDRAWN
+from ...statemachine import REPLICATED
 from .audits import audits, lagging
 from .client import Client
 from .config import ClientConfig, RaftConfig
@@ -28,7 +28,6 @@ family = Family(
     applied="applied",
     reconfigures=True,
     kinds=REPLICATED,
-    undrawn=UNDRAWN,
     # Without PreVote a server that hears nobody deposes one leader after the other, by ever higher terms.
     lives_partitioned=lambda config: config.pre_vote and config.check_quorum,
     timescale=lambda config: config.election_timeout_s[0],

@@ -1,7 +1,7 @@
 """Viewstamped Replication (Liskov and Cowling, MIT 2012), with the correction of Michael et al. (DISC 2017)."""
 
 from ...family import Family
-from ...statemachine import REPLICATED, UNDRAWN
+from ...statemachine import REPLICATED
 from ..clients import ClientConfig
 from ..transfer import KNOBS
 from .audits import audits, lagging
@@ -25,7 +25,6 @@ family = Family(
     mutants=MUTANTS,
     tolerated_crashes=lambda server, client, n: (n - 1) // 2,
     kinds=REPLICATED,
-    undrawn=UNDRAWN,
     leader=leads,
     glance=glance,
     applied="commit",

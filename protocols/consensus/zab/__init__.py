@@ -1,7 +1,7 @@
 """Zab, ZooKeeper's atomic broadcast (Junqueira, Reed and Serafini, DSN 2011)."""
 
 from ...family import Family
-from ...statemachine import REPLICATED, UNDRAWN
+from ...statemachine import REPLICATED
 from ..clients import ClientConfig
 from ..transfer import KNOBS
 from .audits import audits, lagging
@@ -25,7 +25,6 @@ family = Family(
     mutants=MUTANTS,
     tolerated_crashes=lambda server, client, n: (n - 1) // 2,
     kinds=REPLICATED,
-    undrawn=UNDRAWN,
     leader=leads,
     glance=glance,
     applied="delivered",
