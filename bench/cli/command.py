@@ -10,9 +10,9 @@ from typing import Any
 import msgspec
 
 from ..bundle import families
-from ..faults.notation import format_latency
 from ..faults.repeats import format_faults
 from ..faults.spec import Nemesis
+from ..faults.values import format_latency
 from ..network.latency import Constant
 from ..network.measured import file_of
 from ..network.placement import in_turn

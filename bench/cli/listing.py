@@ -96,7 +96,7 @@ def _mutants() -> None:
 
 
 def _faults() -> None:
-    from ..faults.notation import FORMS, usage
+    from ..faults.forms import FORMS, usage
     from ..faults.presets import PRESETS
     from ..faults.targets import WORDS
 

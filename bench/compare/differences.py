@@ -8,8 +8,9 @@ from typing import Any, get_args
 
 import msgspec
 
-from ..faults.notation import format_fault, format_latency
-from ..faults.spec import StoredFault
+from ..faults.notation import format_fault
+from ..faults.spec import AnyFault
+from ..faults.values import format_latency
 from ..network.latency import Latency
 from ..results.grid import axis_title, listed, show
 from ..results.hosts import nodes_per_process
@@ -188,7 +189,7 @@ def _words(field: str, value: Any) -> str:
         return "on" if value else "off"
     if isinstance(value, get_args(Latency)):
         return format_latency(value)
-    if isinstance(value, get_args(StoredFault)):
+    if isinstance(value, get_args(AnyFault)):
         return format_fault(value)
     if isinstance(value, msgspec.Struct):
         fields = msgspec.structs.asdict(value).items()

@@ -1,10 +1,10 @@
 """Faults: typed events, their notation, and the seeded nemesis that draws them.
 
-A new fault is a struct in :mod:`.spec`, a member of ``StoredFault`` there, and a phrase in :mod:`.notation`. Nothing
+A new fault is a struct in :mod:`.spec`, a member of ``AnyFault`` there, and a row in :mod:`.forms`. Nothing
 is injected here. That is done in ``runtime/sim/faults.py``, ``runtime/ray/driver/faults.py`` and
 ``systems/driver/faults.py``. Surges and ramps are carried out by the load generators, from :mod:`.load`.
 """
 
-from .spec import AnyFault, Fault, FaultRecord, Nemesis
+from .spec import AnyFault, FaultRecord, Nemesis
 
-__all__ = ["AnyFault", "Fault", "FaultRecord", "Nemesis"]
+__all__ = ["AnyFault", "FaultRecord", "Nemesis"]

@@ -11,12 +11,11 @@ from collections.abc import Iterable, Sequence
 from itertools import pairwise
 from typing import NamedTuple
 
-from msgspec import UNSET
 from msgspec.structs import replace
 
 from ..errors import UsageError
-from .notation import format_fault, tag_of
-from .spec import OWN_RATE, AnyFault, FaultRecord, LoadChange, Ramp, Surge
+from .notation import format_fault
+from .spec import OWN_RATE, AnyFault, FaultRecord, LoadChange, Ramp, Surge, tag_of
 
 
 def injected(faults: Iterable[AnyFault]) -> tuple[AnyFault, ...]:
@@ -33,7 +32,7 @@ def ramps_in_full(faults: Iterable[AnyFault], rate: float) -> dict[Ramp, Ramp]:
     """Each ramp of a load with this rate, and the same ramp with both of its own rates as numbers."""
     found, reached = {}, {0: rate}
     for ramp in (each for each in load_changes(faults) if isinstance(each, Ramp)):
-        first = reached.get(ramp.at, rate) if ramp.initial is UNSET else ramp.initial
+        first = reached.get(ramp.at, rate) if ramp.initial is None else ramp.initial
         found[ramp] = replace(ramp, initial=first, rate=rate if ramp.rate == OWN_RATE else ramp.rate)
         if ramp.length:
             reached[ramp.at + ramp.length] = found[ramp].rate

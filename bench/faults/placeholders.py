@@ -8,7 +8,7 @@ from typing import Any
 
 from ..errors import UsageError, unknown_name
 from ..units import NS_PER, exact_duration, nanoseconds, parse_duration, seconds
-from .notation import FORMS
+from .forms import FORMS
 from .targets import SHAPES
 
 FAULT, NONE = "fault", "none"

@@ -259,51 +259,46 @@ class RetryStorm(_Fault, frozen=True, tag="retry-storm"):
     length: int
 
 
-class Idle(RetryStorm, frozen=True, tag="idle"):
-    """The workload starts no operation for ``length``, so that leases, sessions and keys can expire (sim).
+class Idle(_Fault, frozen=True, tag="idle"):
+    """The workload starts no operation for ``length``, so that leases, sessions and keys can expire (sim)."""
 
-    It extends the other fault during which servers get no requests, so that it is an ``AnyFault``.
-    """
+    length: int
 
 
-class Depose(RetryStorm, frozen=True, tag="depose"):
+class Depose(_Fault, frozen=True, tag="depose"):
     """For ``length``, one leader after another is cut off from a majority, until it has a successor (sim).
 
     Clients still reach it, so its log diverges. Most leaders fall within the first messages of their term, a window
     that a fault at a random time seldom hits. At each cut, every server restarts with the probability ``restart``.
     With the probability ``hold``, a copy of a server's message to a leader is held back until its receiver leads again.
-
-    It extends the other fault of links that has no target, so that it is an ``AnyFault``.
     """
 
+    length: int
     restart: float = 0.0
     hold: float = 0.0
 
 
-class LoadChange(RetryStorm, frozen=True, tag="load-change"):
-    """What :class:`Surge` and :class:`Ramp` share: an open loop has another rate for ``length``, then its own again.
+class Surge(_Fault, frozen=True, tag="surge"):
+    """The rate of an open loop is multiplied by ``factor`` for ``length``. Overlapping surges multiply."""
 
-    It extends the other fault of the load, so that it is an ``AnyFault``.
-    """
-
-
-class Surge(LoadChange, frozen=True, tag="surge"):
-    """The rate is multiplied by ``factor``, which lowers it if it is below 1. Overlapping surges multiply."""
-
+    length: int
     factor: float
 
 
-class Ramp(LoadChange, frozen=True, tag="ramp"):
-    """The rate moves evenly to ``rate`` operations per second.
+class Ramp(_Fault, frozen=True, tag="ramp"):
+    """The rate of an open loop moves evenly to ``rate`` operations per second during ``length``, and then returns.
 
     It starts from ``initial``. Without that, it starts from the trial's rate, or from that of a ramp that ends just
     when this one begins.
     """
 
+    length: int
     rate: float
-    initial: float | msgspec.UnsetType = msgspec.UNSET
+    initial: float | None = None
 
 
+LoadChange = Surge | Ramp
+"""The faults that change the rate. The load generators carry them out."""
 OWN_RATE = -1.0
 """As the ``rate`` of a :class:`Ramp`, it stands for the trial's own rate."""
 
@@ -316,17 +311,15 @@ class Membership(_Fault, frozen=True, tag="membership"):
     node: str
 
 
-class Action(Membership, frozen=True, tag="action"):
-    """The operator has ``target`` carry out a named action of a real system, such as a switchover.
+class Action(_Fault, frozen=True, tag="action"):
+    """The operator has ``target`` carry out a named action of a real system, such as a switchover."""
 
-    It extends the other fault that an operator causes, so that it is an ``AnyFault``.
-    """
-
-    action: str  # type: ignore[assignment]
+    target: str
+    action: str
     node: str = ""
 
 
-Fault = (
+AnyFault = (
     Crash
     | CrashAtWrite
     | PowerLoss
@@ -347,15 +340,19 @@ Fault = (
     | FullDisk
     | ClockJump
     | ClockDrift
+    | ClockError
+    | LeapSecond
+    | Suspend
     | ZoneLoss
     | RetryStorm
+    | Idle
+    | Depose
+    | Surge
+    | Ramp
     | Membership
+    | Action
 )
-"""The faults of the first release. Programs match on its members, so it never grows."""
-AnyFault = Fault | ClockError | LeapSecond | Suspend
-"""All faults. Programs match on these members too, so a new fault is a subclass of one, and is added below."""
-StoredFault = AnyFault | Idle | Action | Depose | Surge | Ramp
-"""Every class of fault, as a decoder needs them."""
+"""Every class of fault. Their tags are stored, so they never change."""
 
 SIM_ONLY = (CrashAtWrite, LoseDisk, Stall, ClockError, LeapSecond, Suspend, Idle, Depose)
 LOAD_CHANGES = ("surge", "ramp")
@@ -431,6 +428,11 @@ class FaultRecord(msgspec.Struct, frozen=True, kw_only=True):
         return "; ".join(filter(None, (self.note, clients, "it cut no message" * (self.cut_a_message is False))))
 
 
+def tag_of(fault: AnyFault) -> str:
+    """``crash``, ``power-loss`` ...: what names a fault's kind in records and in a nemesis."""
+    return str(type(fault).__struct_config__.tag)
+
+
 def length_of(fault: AnyFault) -> int:
     """The ns that follow ``for`` in the notation of a fault; 0 if it has none."""
     return getattr(fault, "down", None) or getattr(fault, "length", None) or 0
@@ -442,7 +444,7 @@ def carried_out(by: object, prefix: str, fault: AnyFault) -> Callable[[AnyFault]
     Raises:
         HarnessError: it has none.
     """
-    tag = str(type(fault).__struct_config__.tag)
+    tag = tag_of(fault)
     name = prefix + tag.replace("-", "_")
     method: Callable[[AnyFault], None] | None = getattr(by, name, None)
     if method is None:

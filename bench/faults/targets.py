@@ -88,7 +88,7 @@ def words_of(fault: object) -> list[str]:
 
 def aims_at_a_role(fault: object) -> bool:
     """Whether the fault is to hit the leader or a follower. Any server can be asked for a change of members."""
-    return any(map(is_role, [fault.node] if type(fault) is Membership else words_of(fault)))
+    return any(map(is_role, [fault.node] if isinstance(fault, Membership) else words_of(fault)))
 
 
 def roles_of(found: Found) -> tuple[tuple[str, str], ...]:

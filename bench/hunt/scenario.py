@@ -20,8 +20,9 @@ import msgspec
 from ..atomic import write_file
 from ..bundle import families
 from ..errors import UsageError
-from ..faults.notation import format_fault, format_latency
+from ..faults.notation import format_fault
 from ..faults.repeats import parse_faults
+from ..faults.values import format_latency
 from ..network.latency import Constant, Empirical, parse_latency
 from ..subject import protocol_of, subject_of
 from ..trial import Trial

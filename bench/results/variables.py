@@ -10,7 +10,8 @@ import msgspec
 import xxhash
 
 from ..errors import UsageError
-from ..faults.notation import format_fault, format_latency
+from ..faults.notation import format_fault
+from ..faults.values import format_latency
 from ..network.latency import Empirical
 from ..network.placement import in_turn, placed, region_lists
 from ..subject import subject_of

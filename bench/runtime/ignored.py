@@ -13,8 +13,8 @@ from typing import TYPE_CHECKING, Any
 
 from protocols.family import Family
 
-from ..faults.notation import format_fault, tag_of
-from ..faults.spec import LossyLink
+from ..faults.notation import format_fault
+from ..faults.spec import LossyLink, tag_of
 from ..network.latency import Constant
 from ..trial import Trial
 from ..trial.programs import ProgramSettings, file_name, runs_program, settings_of

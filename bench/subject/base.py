@@ -12,9 +12,10 @@ from protocols.family import Family
 
 from ..errors import UsageError
 from ..faults.lying import check_lie
-from ..faults.notation import check_runtime, format_fault, validate_target
+from ..faults.notation import format_fault
 from ..faults.spec import Action, AnyFault, Membership, RollingRestart
 from ..faults.targets import zones_of
+from ..faults.validation import check_runtime, validate_target
 from ..trial import Result, Trial
 from ..trial.demand import Demand
 from ..trial.leader_region import check_leader_region

@@ -11,7 +11,7 @@ from ..errors import HarnessError, Refused, UsageError
 from ..execution.preloads import simulated_preload_s, without_long_preload
 from ..execution.runner import estimate_live_s
 from ..execution.worker import ENTRY, THEN, run_one
-from ..faults.notation import tag_of
+from ..faults.spec import tag_of
 from ..hidden import hide_in_line, why_another
 from ..provenance import ROOT
 from ..results.files import check_ours

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from ..errors import UsageError
-from ..faults.notation import check_runtime
+from ..faults.validation import check_runtime
 from ..platforms import require_linux
 from ..results.grid import Cell
 from ..results.result import Options

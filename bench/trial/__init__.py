@@ -15,7 +15,7 @@ from ..checkers.harm import Harm
 from ..checkers.verdict import Verdict
 from ..errors import EXIT_HARNESS, EXIT_THRESHOLD, EXIT_UNKNOWN, EXIT_VALID, EXIT_VIOLATION, UsageError
 from ..faults.load import Rates, check_load_changes, load_changes
-from ..faults.spec import Byzantine, FaultRecord, Nemesis, StoredFault
+from ..faults.spec import AnyFault, Byzantine, FaultRecord, Nemesis
 from ..faults.tour import Tour
 from ..network.delivered import LinkDelay
 from ..network.spec import Network
@@ -197,7 +197,7 @@ class Trial(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=Tru
     early: bool = False
     network: Network = Network()
     workload: Workload = Workload()
-    faults: tuple[StoredFault, ...] = ()
+    faults: tuple[AnyFault, ...] = ()
     nemesis: Nemesis | None = None
     service: ServiceTimes = ServiceTimes()
     clock_offset: int = 0

@@ -10,7 +10,7 @@ import pytest
 
 from bench import reference
 from bench.cli import VERBS, main
-from bench.faults.notation import FORMS
+from bench.faults.forms import FORMS
 from bench.hunt import campaign
 from bench.trial.mutation import load_family
 from bench.trial.params import describe

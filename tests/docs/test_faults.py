@@ -14,8 +14,10 @@ import pytest
 import bench
 from bench.cli import run
 from bench.errors import UsageError
+from bench.faults.forms import FORMS
 from bench.faults.load import injected
-from bench.faults.notation import FORMS, parse_fault, tag_of
+from bench.faults.notation import parse_fault
+from bench.faults.spec import tag_of
 from bench.faults.targets import SHAPES, WORDS
 from bench.run import prepare
 from bench.systems.declared.description import Description

@@ -13,9 +13,10 @@ import msgspec
 
 from ...faults import spec
 from ...faults.load import injected
-from ...faults.notation import format_links, parse_fault
+from ...faults.notation import parse_fault
 from ...faults.spec import AnyFault, FaultRecord
 from ...faults.targets import named_links
+from ...faults.values import format_links
 from ...history import NIL, History
 from ...history.history import READ, WRITE
 from ...subject import subject_of
@@ -72,7 +73,7 @@ def _exactly(record: FaultRecord, live: bool) -> list[AnyFault]:
             nodes = dict(record.roles)
             between = [(nodes.get(source, source), nodes.get(target, target)) for source, target in links]
             return [msgspec.structs.replace(fault, target=format_links(between))] if record.targets else []
-        case spec.PowerLoss() | spec.RollingRestart() | spec.RetryStorm():
+        case spec.PowerLoss() | spec.RollingRestart() | spec.RetryStorm() | spec.Idle() | spec.Surge() | spec.Ramp():
             return [fault]
         case spec.Membership():
             fault = msgspec.structs.replace(fault, node=dict(record.roles).get(fault.node, fault.node))

@@ -17,9 +17,9 @@ import msgspec
 
 from ...errors import UsageError
 from ...faults import spec
-from ...faults.notation import format_links
 from ...faults.spec import AnyFault
 from ...faults.targets import named_links
+from ...faults.values import format_links
 from ...network.latency import Constant, mean_of
 from ...network.spec import Network
 from ...trial import ServiceTimes, Trial

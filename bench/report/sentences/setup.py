@@ -9,9 +9,9 @@ from typing import Any
 from protocols.family import Family
 
 from ...errors import UsageError
-from ...faults.notation import format_latency
 from ...faults.repeats import format_faults
 from ...faults.tour import Tour
+from ...faults.values import format_latency
 from ...network.latency import Empirical, Latency
 from ...network.placement import placement
 from ...network.spec import Network

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from ...bundle.programs import manifest_of
 from ...errors import UsageError
-from ...faults.notation import format_fault, tag_of
+from ...faults.notation import format_fault
+from ...faults.spec import tag_of
 from ...faults.targets import WORDS
 from ...trial import Trial
 from ...trial.programs import NOT_SIMULATED, hidden_values, server_names, settings_of

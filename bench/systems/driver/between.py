@@ -13,7 +13,7 @@ from typing import Any, NamedTuple
 
 from ...errors import UsageError, unknown_name
 from ...faults.notation import format_fault
-from ...faults.spec import SIM_ONLY, Action, AnyFault, ClockJump, Crash, Pause, RollingRestart, SlowDisk
+from ...faults.spec import Action, AnyFault, ClockJump, Crash, Pause, RollingRestart, SlowDisk
 from ...faults.targets import check_target
 from ...network.latency import Constant, Latency, sampler
 from ...network.spec import latency_between
@@ -129,7 +129,7 @@ def check_fault(
     system, told = described(adapter), format_fault(fault)
     can = system.capabilities
     parted = can.spans_privately if far else can.member_links or can.packet_links
-    if isinstance(fault, LinkFault) and not isinstance(fault, SIM_ONLY):
+    if isinstance(fault, LinkFault):
         members = hits_members(fault, len(servers))
         if members and not (can.member_links or can.packet_links):
             raise UsageError(f"members of {_with_reason(system, ',')} cannot be parted: give it crashes and pauses")

@@ -12,7 +12,7 @@ from contextlib import asynccontextmanager, contextmanager, suppress
 from random import Random
 from typing import TYPE_CHECKING, Any
 
-from ...faults.notation import format_fault, tag_of
+from ...faults.notation import format_fault
 from ...faults.spec import (
     MOST_LINKS,
     Action,
@@ -25,6 +25,7 @@ from ...faults.spec import (
     RetryStorm,
     RollingRestart,
     SlowDisk,
+    tag_of,
 )
 from ...faults.targets import HOST, clients_cut_off, ends_of, is_role, links_between, named_links, roles_of, words_of
 from ...faults.tour import RESTARTING

@@ -13,7 +13,7 @@ from ...errors import UsageError
 from ...faults.load import injected
 from ...faults.nemesis import generate
 from ...faults.notation import format_fault
-from ...faults.spec import SIM_ONLY, AnyFault, Crash, LossyLink, Partition, Pause, SlowLink
+from ...faults.spec import AnyFault, Crash, LossyLink, Partition, Pause, SlowLink
 from ...plugins import protocol_names
 from ...trial import Trial
 from ...workload.loads import kind_of, make_load
@@ -72,8 +72,7 @@ def _check_faults(trial: Trial, system: Running[Any]) -> None:
         if isinstance(fault, Crash | Pause):
             ours = is_client(fault.target)
         else:
-            ours = isinstance(fault, LinkFault) and not isinstance(fault, SIM_ONLY)
-            ours = ours and not hits_members(fault, trial.nodes)
+            ours = isinstance(fault, LinkFault) and not hits_members(fault, trial.nodes)
         if not ours:
             raise UsageError(
                 f"fault '{format_fault(fault)}' is refused, because {NOT_OURS}: crash, pause, isolate or slow down "

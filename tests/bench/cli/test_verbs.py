@@ -15,7 +15,7 @@ import pytest
 from bench.cli import VERBS, listing, main
 from bench.cli.command import same_trial
 from bench.errors import UsageError
-from bench.faults.notation import FORMS, usage
+from bench.faults.forms import FORMS, usage
 from bench.history.storage import write_history
 from bench.network.latency import parse_latency
 from bench.results import single_runs

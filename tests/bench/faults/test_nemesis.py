@@ -8,8 +8,9 @@ import pytest
 from bench.errors import UsageError
 from bench.faults import spec
 from bench.faults.nemesis import GENERAL, KINDS, check_kinds, generate
-from bench.faults.notation import check_runtime, format_fault, parse_fault, tag_of, validate_target
-from bench.faults.spec import Nemesis
+from bench.faults.notation import format_fault, parse_fault
+from bench.faults.spec import Nemesis, tag_of
+from bench.faults.validation import check_runtime, validate_target
 
 SECOND = 1_000_000_000
 SERVERS = ["n1", "n2", "n3", "n4", "n5"]

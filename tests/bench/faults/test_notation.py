@@ -6,15 +6,10 @@ from hypothesis import strategies as st
 
 from bench.errors import UsageError
 from bench.faults import notation, spec
-from bench.faults.notation import (
-    FORMS,
-    check_runtime,
-    format_fault,
-    format_latency,
-    parse_fault,
-    usage,
-    validate_target,
-)
+from bench.faults.forms import FORMS, usage
+from bench.faults.notation import format_fault, parse_fault
+from bench.faults.validation import check_runtime, validate_target
+from bench.faults.values import format_latency
 from bench.network.latency import (
     Constant,
     Empirical,
@@ -103,7 +98,7 @@ def test_examples_read_and_write(text):
 
 def test_every_kind_of_fault_has_a_form_and_an_example():
     made = {form.make for form in FORMS.values()}
-    assert made == set(spec.StoredFault.__args__)
+    assert made == set(spec.AnyFault.__args__)
     assert {type(fault) for fault in EXAMPLES.values()} == made
 
 
@@ -197,7 +192,7 @@ def faults_of(kind):
 
 
 @settings(max_examples=400, deadline=None)
-@given(st.one_of([faults_of(kind) for kind in spec.StoredFault.__args__]))
+@given(st.one_of([faults_of(kind) for kind in spec.AnyFault.__args__]))
 def test_every_fault_reads_back_exactly(fault):
     assert parse_fault(format_fault(fault)) == fault
 

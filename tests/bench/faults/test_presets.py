@@ -4,8 +4,9 @@ import pytest
 
 from bench.errors import UsageError
 from bench.faults import spec
-from bench.faults.notation import format_fault, parse_fault, validate_target
+from bench.faults.notation import format_fault, parse_fault
 from bench.faults.presets import PRESETS, schedule
+from bench.faults.validation import validate_target
 from bench.network import Constant, Network
 from bench.run import prepare, run_trial
 from bench.trial import Trial

@@ -4,8 +4,9 @@ import pytest
 
 from bench.assessment.void import unfired
 from bench.errors import UsageError
-from bench.faults.notation import parse_fault, validate_target
+from bench.faults.notation import parse_fault
 from bench.faults.repeats import format_faults, parse_faults
+from bench.faults.validation import validate_target
 from bench.hunt.shrink.explicit import explicit_faults
 from bench.run import run_checks
 from bench.trial import Trial

@@ -14,8 +14,8 @@ from bench.cli.build import RunOptions, build_trial
 from bench.cli.command import command_of
 from bench.errors import UsageError
 from bench.faults.nemesis import generate
-from bench.faults.notation import format_fault, parse_fault, tag_of
-from bench.faults.spec import ClockDrift, Depose, Idle
+from bench.faults.notation import format_fault, parse_fault
+from bench.faults.spec import ClockDrift, Depose, Idle, tag_of
 from bench.run import run_trial
 from bench.trial import Trial
 from bench.trial.extremes import EXTREMES, drawn

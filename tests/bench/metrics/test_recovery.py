@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from bench.faults.notation import KINDS, parse_fault, tag_of
-from bench.faults.spec import FaultRecord
+from bench.faults.forms import KINDS
+from bench.faults.notation import parse_fault
+from bench.faults.spec import FaultRecord, tag_of
 from bench.metrics import recovery
 from bench.trial import Recovery
 from bench.trial.record import Mark

@@ -17,7 +17,7 @@ from msgspec.structs import replace
 
 from bench.advisor.questions.judgement import Risk
 from bench.durations.distribution import Distribution, distribution
-from bench.faults.spec import Fault, ReceiveOmission, SendOmission
+from bench.faults.spec import AnyFault, ReceiveOmission, SendOmission
 from bench.network import Constant, Network
 from bench.results.answer import Metric, shown
 from bench.run import run_trial
@@ -149,7 +149,7 @@ def retries(policy: tuple[Any, ...], latency: str, loss: float, outage: float, s
         "reserve": given.reserved and given.keys is not None,
     }
     trial = _trial("idempotency", 1, [each * seconds * scale / count for each in range(count)], 301, params)
-    faults: list[Fault] = [SendOmission(at=0, target="n1", loss=loss, length=trial.duration)] * bool(loss)
+    faults: list[AnyFault] = [SendOmission(at=0, target="n1", loss=loss, length=trial.duration)] * bool(loss)
     if outage:
         at, length = nanoseconds(given.timeout * scale), nanoseconds(outage * scale)
         faults += [kind(at=at, target="c1", loss=1.0, length=length) for kind in (SendOmission, ReceiveOmission)]

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from bench.advisor.questions.forms import links_or_pairs
 from bench.advisor.questions.inputs import Links
-from bench.faults.spec import Crash, Fault, Pause
+from bench.faults.spec import AnyFault, Crash, Pause
 from bench.network import Network
 from bench.trial import Result, ServiceTimes, Trial
 from bench.trial.record import RunRecord, writes_again
@@ -51,7 +51,7 @@ def trial(
     stall_s = min(max(stall_s, 1e-6), 1.5 * high_s)  # any longer one deposes the leader, too
     elect_s = 10 * (between.longest_s + sync_s)
     hang_s, rest_s = 3 * high_s + elect_s, high_s + elect_s
-    faults: list[Fault] = []
+    faults: list[AnyFault] = []
     at = hang_s
     for _ in range(ROUNDS):
         for length in (stall_s, hang_s):

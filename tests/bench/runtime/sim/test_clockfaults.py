@@ -7,8 +7,9 @@ from typing import Any
 import pytest
 
 from bench.errors import UsageError
-from bench.faults.notation import check_runtime, parse_fault
+from bench.faults.notation import parse_fault
 from bench.faults.skew import skew
+from bench.faults.validation import check_runtime
 from bench.runtime.sim.world import World
 from protocols.node import SECOND, Context, Durable, Node, on_timer
 from tests.toys.worlds import MS

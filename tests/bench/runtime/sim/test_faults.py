@@ -10,6 +10,7 @@ import pytest
 from bench.errors import HarnessError
 from bench.faults.spec import (
     SIM_ONLY,
+    AnyFault,
     ClockDrift,
     ClockJump,
     Crash,
@@ -25,7 +26,6 @@ from bench.faults.spec import (
     SlowDisk,
     SlowNode,
     Stall,
-    StoredFault,
     ZoneLoss,
 )
 from bench.runtime.image import PUT
@@ -41,7 +41,7 @@ from .faulty import SERVERS, faulty_world, graph, up
 def test_every_fault_is_carried_out_and_a_new_one_says_what_it_needs() -> None:
     injector = faulty_world()[1]
     # Only real systems have actions, and the load generators carry out surges and ramps.
-    kinds = [kind for kind in get_args(StoredFault) if kind.__name__ not in ("Action", "Surge", "Ramp")]
+    kinds = [kind for kind in get_args(AnyFault) if kind.__name__ not in ("Action", "Surge", "Ramp")]
     assert len(kinds) > 20
     for kind in kinds:
         tag = kind.__struct_config__.tag.replace("-", "_")
@@ -197,7 +197,7 @@ def test_crash_at_write_strikes_whoever_has_just_kept_a_promise() -> None:
 
 
 @pytest.mark.parametrize("fault", [Pause(at=10 * MS, target="n2", length=50 * MS)])
-def test_a_pause_ends(fault: StoredFault) -> None:
+def test_a_pause_ends(fault: AnyFault) -> None:
     world, injector = faulty_world()
     injector.schedule(fault)
     arrive(world, 20 * MS, "n2", Ping(1), "n1")

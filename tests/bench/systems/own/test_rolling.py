@@ -9,7 +9,8 @@ import pytest
 
 from bench import make_trial
 from bench.errors import UsageError
-from bench.faults.notation import parse_fault, usage
+from bench.faults.forms import usage
+from bench.faults.notation import parse_fault
 from bench.metrics.recovery import silencings
 from bench.run import prepare, run_trial
 from bench.subject import subject_of
