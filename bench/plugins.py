@@ -12,7 +12,7 @@ A distribution names them in its ``pyproject.toml``::
     hot = "mychain.loads:hot"         # a bench.workload.spec.Workload, or a function without arguments that makes one
 
     [project.entry-points."quorumbench.systems"]
-    mydb = "mychain.server:MyDb"      # a Declared of bench.systems.declared; or a System, or what makes one
+    mydb = "mychain.server:MyDb"      # a Declared of bench.systems.declared
 
 Nothing of them is imported until its name is used (or everything is listed), and one that is broken breaks nothing but
 the commands that name it. What quorumbench brings itself cannot be replaced. Their sources are sent to a cluster's
@@ -34,7 +34,6 @@ from protocols.registry import MODULES
 from .errors import UsageError, unknown_name
 
 if TYPE_CHECKING:
-    from .systems.interface import System
     from .workload.kind import Kind as KindOfWorkload
     from .workload.spec import Workload
 
@@ -76,7 +75,7 @@ def add_point(kind: Kind, name: str, value: str) -> None:
         _found(kind)[name] = (EntryPoint(name, value, GROUPS[kind]),)
 
 
-def _load(kind: Kind, name: str) -> Any:
+def load(kind: Kind, name: str) -> Any:
     """The object that an entry point names.
 
     Raises:
@@ -105,7 +104,7 @@ def register_protocol(name: str) -> bool:
         return True
     if name not in _found("protocols"):
         return False
-    found = _load("protocols", name)
+    found = load("protocols", name)
     point = _found("protocols")[name][0]
     where = f"protocol {name!r} of {_origin(point)}"
     family = found if isinstance(found, Family) else getattr(found, "family", None)
@@ -174,7 +173,7 @@ def checker(name: str) -> Callable[..., Any] | None:
     """
     if name not in _found("checkers"):
         return None
-    found = _load("checkers", name)
+    found = load("checkers", name)
     if not callable(found):
         raise UsageError(f"checker {name!r} of {origin('checkers', name)} is not a function of a history and a budget")
     function: Callable[..., Any] = found
@@ -212,7 +211,7 @@ def workload(name: str) -> Workload | None:
     """
     if name not in _found("workloads"):
         return None
-    found = _load("workloads", name)
+    found = load("workloads", name)
     where = f"workload {name!r} of {origin('workloads', name)}"
     if callable(found):
         try:
@@ -222,30 +221,6 @@ def workload(name: str) -> Workload | None:
     if not isinstance(found, importlib.import_module("bench.workload.spec").Workload):
         raise UsageError(f"{where} is not a bench.workload.spec.Workload")
     made: Workload = found
-    return made
-
-
-def system(name: str) -> System | None:
-    """The adapter of a real system that a distribution brings under that name; None if there is none.
-
-    Raises:
-        UsageError: it is broken.
-    """
-    if name not in _found("systems"):
-        return None
-    found = _load("systems", name)
-    where = f"system {name!r} of {origin('systems', name)}"
-    declared = importlib.import_module("bench.systems.declared")
-    if isinstance(found, declared.Declared):
-        found = declared.adapter_of(found)
-    if callable(found):
-        try:
-            found = found()
-        except Exception as error:
-            raise UsageError(f"{where} cannot be made: {type(error).__name__}: {error}") from None
-    if not isinstance(found, importlib.import_module("bench.systems.interface").System):
-        raise UsageError(f"{where} is not a bench.systems.System")
-    made: System = found
     return made
 
 

@@ -91,7 +91,7 @@ PAGES: dict[str, tuple[str, tuple[str, ...]]] = {
         "Declaring a real system",
         tuple(
             f"bench.systems.declared.{name}"
-            for name in ("system", "description", "roles", "settings", "cluster", "router", "pool", "adapter")
+            for name in ("system", "description", "roles", "settings", "cluster", "router", "pool")
         )
         + tuple(f"bench.systems.{name}.program" for name in ("postgres", "redis", "etcd")),
     ),

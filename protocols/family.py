@@ -187,11 +187,13 @@ class Family:
         server_config, client_config: frozen Structs with a default for every field and a ``validate(nodes)`` method
             that raises ``ValueError`` with one sentence. Their field names are the protocol's parameters. The default
             is the type with which the node class annotates ``config``, or else no parameters.
+        check_size: (server config, servers). It raises if they cannot be so many, once ``validate`` has passed.
         aliases: further names of parameters, each with the field that it sets. One sweep then reaches the same timer in
             protocols whose papers name it differently.
         background: parameters in seconds that no client ever waits for, such as how long a key is retained. The time
             allowed for liveness and the clients' timeouts are derived from all others whose names end in ``_s``.
         kind: of the workload that its clients are given unless another is asked for (:mod:`bench.workload`).
+        requests: the types of :mod:`protocols.requests` that its clients take. None: those that ``client`` handles.
         functions: what the client understands of registers (``read``, ``write``, ``cas``, ``delete``).
         model: what every history satisfies: the name of a model of :mod:`bench.checkers.registry` (``register``: read,
             write, cas on each key, linearizable), or ``none``; where that depends on the parameters, a function of the
@@ -290,11 +292,13 @@ class Family:
     client: type[Node] = Node
     server_config: type[msgspec.Struct] = Parameters
     client_config: type[msgspec.Struct] = Parameters
+    check_size: Callable[[Any, int], object] | None = None
     aliases: Mapping[str, str] = field(default_factory=dict)
     background: tuple[str, ...] = ()
 
     # The workloads that it serves, and what it promises of their histories.
     kind: str = "register"
+    requests: tuple[type, ...] | None = None
     functions: tuple[str, ...] = ("read", "write", "cas")
     model: str | Callable[[Any, Any, int], tuple[str, ...]] = "register"
     kinds: Mapping[str, tuple[str, ...] | Callable[[Any, Any, int], tuple[str, ...]]] = field(default_factory=dict)

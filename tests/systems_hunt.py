@@ -17,8 +17,8 @@ from concurrent.futures import ThreadPoolExecutor
 from random import Random
 from typing import Any
 
-from bench.systems import description_of
 from bench.systems.nats.program import SYNCING
+from bench.systems.registry import description_of
 
 SECONDS = 10
 LOCK = "--workload lock --clients 3 --keys 2 --rate 12 --param lock_fence=true --param lock_work_s=0.05"

@@ -9,7 +9,7 @@ import click
 from ..options import verb
 
 if TYPE_CHECKING:
-    from ..systems.declared.description import Capabilities, Description
+    from ..systems.declared import Capabilities, Declared
 
 HELP = """List the real servers: which run on this machine, and what to install for the others; or show one.
 
@@ -27,19 +27,18 @@ def systems() -> None:
     from ..bundle.systems import KNOWN
     from ..errors import UsageError
     from ..plugins import origin
-    from ..systems.registry import OURS, description_of, system_named, system_names
+    from ..systems.registry import OURS, description_of, system_names
     from .tables import table
 
     runs, lacks, absent = [], [], []
     spanning: dict[str, list[str]] = {}
     for name in system_names():
         try:
-            system = system_named(name)
-            ways = _ways(description_of(name).capabilities)
+            system = description_of(name)
         except UsageError as error:  # a broken plug-in
             lacks.append((name, f"BROKEN: {error}"))
             continue
-        for way in ways:
+        for way in _ways(system.capabilities):
             spanning.setdefault(way, []).append(name)
         about = system.about if name in OURS or name in KNOWN else f"{system.about} [{origin('systems', name)}]"
         if missing := system.missing():
@@ -68,25 +67,23 @@ def _script(names: tuple[str, ...]) -> None:
     """Print only the commands, whatever is installed already."""
     from ..errors import UsageError
     from ..systems.installing import NEEDS, commands
-    from ..systems.registry import system_named
+    from ..systems.registry import description_of
 
     for name in names:
         if name not in NEEDS:
-            how = system_named(name).missing() or "it is installed already"
+            how = description_of(name).missing() or "it is installed already"
             raise UsageError(f"neither Debian nor conda-forge has {name}; {how}")
     click.echo("\n".join(commands(names or NEEDS)))
 
 
-def _offers(system: Description[Any]) -> list[tuple[str, str]]:
+def _offers(system: Declared[Any, Any]) -> list[tuple[str, str]]:
     """The rows that say whether it takes power losses, packet-level links, ``--connect`` and several machines."""
-    from ..systems.declared import Declared
-
     can = system.capabilities
     by_choice = can.member_links or system.nodes == 1
     packets = "yes, with --link packets" if by_choice else "yes, whenever links between members need them"
     if can.own_addresses:
         packets = "yes, unless the machine forbids them"
-    server = system.existing if isinstance(system, Declared) else None
+    server = system.existing
     return [
         ("power loss", "yes, as root" if can.power_loss else "no"),
         ("packet-level links", packets if can.packet_links else "no"),
@@ -124,7 +121,7 @@ def print_system(name: str) -> None:
     if missing:
         _how_to_install([name])
     links = "partitions, slow and lossy links; latency"
-    faults = "crashes, pauses, rolling restarts" + ", slow disks" * system.slow_disks
+    faults = "crashes, pauses, rolling restarts, slow disks"
     faults += ", clock jumps" * system.clock_jumps
     if system.capabilities.packet_links and not system.member_links and system.nodes > 1:
         faults += f", {links} (in network namespaces)"

@@ -5,96 +5,84 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any
 
+from .. import plugins
 from ..bundle import systems as files
-from ..plugins import names as plugged
-from ..plugins import system as plugged_system
-from ..plugins import unknown_product
-from .cassandra.system import Cassandra
-from .consul.gossip import ConsulGossip
-from .consul.system import Consul
-from .declared import adapter_of
-from .declared.description import Description
-from .declared.wrapped import described
-from .etcd.system import Etcd
-from .interface import System
-from .kafka.compatible import Noida, Tansu
-from .kafka.groups import KafkaGroups
+from ..errors import UsageError
+from .cassandra.system import DECLARED as CASSANDRA
+from .consul.gossip import DECLARED as CONSUL_GOSSIP
+from .consul.system import DECLARED as CONSUL
+from .declared import Declared
+from .etcd.system import DECLARED as ETCD
+from .kafka.compatible import NOIDA, TANSU
+from .kafka.groups import DECLARED as KAFKA_GROUPS
 from .kafka.system import APACHE_KAFKA
-from .mongodb.sharded import MongoDBSharded
-from .mongodb.system import MongoDB
-from .mysql.system import Mysql
+from .mongodb.sharded import DECLARED as MONGODB_SHARDED
+from .mongodb.system import DECLARED as MONGODB
+from .mysql.system import DECLARED as MYSQL
 from .nats.system import JETSTREAM
-from .patroni.system import Patroni
+from .patroni.system import DECLARED as PATRONI
 from .pekko.system import APACHE_PEKKO
-from .postgres.keys import PgKeys
-from .postgres.outbox import PgOutbox
-from .postgres.system import Postgres
-from .redis.cluster import RedisCluster
-from .redis.redlock import RedisRedlock
-from .redis.sentinel import RedisSentinel
-from .redis.system import Redis
-from .serf.system import Serf
-from .syncobj.system import PySyncObj
-from .temporal.system import Temporal
-from .xa.system import Xa
-from .zookeeper.system import ZooKeeper
+from .postgres.keys import DECLARED as PG_KEYS
+from .postgres.outbox import DECLARED as PG_OUTBOX
+from .postgres.system import DECLARED as POSTGRES
+from .redis.cluster import DECLARED as REDIS_CLUSTER
+from .redis.redlock import DECLARED as REDIS_REDLOCK
+from .redis.sentinel import DECLARED as REDIS_SENTINEL
+from .redis.system import DECLARED as REDIS
+from .serf.system import DECLARED as SERF
+from .syncobj.system import DECLARED as PYSYNCOBJ
+from .temporal.system import DECLARED as TEMPORAL
+from .xa.system import DECLARED as XA
+from .zookeeper.system import DECLARED as ZOOKEEPER
 
-OURS: dict[str, type[System]] = {
-    "apache-kafka": adapter_of(APACHE_KAFKA),
-    "cassandra": Cassandra,
-    "consul": Consul,
-    "consul-gossip": ConsulGossip,
-    "etcd": Etcd,
-    "kafka-groups": KafkaGroups,
-    "mongodb": MongoDB,
-    "mongodb-sharded": MongoDBSharded,
-    "mysql": Mysql,
-    "patroni": Patroni,
-    "pekko": adapter_of(APACHE_PEKKO),
-    "pgkeys": PgKeys,
-    "pgoutbox": PgOutbox,
-    "nats": adapter_of(JETSTREAM),
-    "noida": Noida,
-    "postgres": Postgres,
-    "pysyncobj": PySyncObj,
-    "redis": Redis,
-    "redis-cluster": RedisCluster,
-    "redis-redlock": RedisRedlock,
-    "redis-sentinel": RedisSentinel,
-    "serf": Serf,
-    "tansu": Tansu,
-    "temporal": Temporal,
-    "xa": Xa,
-    "zookeeper": ZooKeeper,
+OURS: dict[str, Declared[Any, Any]] = {
+    "apache-kafka": APACHE_KAFKA,
+    "cassandra": CASSANDRA,
+    "consul": CONSUL,
+    "consul-gossip": CONSUL_GOSSIP,
+    "etcd": ETCD,
+    "kafka-groups": KAFKA_GROUPS,
+    "mongodb": MONGODB,
+    "mongodb-sharded": MONGODB_SHARDED,
+    "mysql": MYSQL,
+    "nats": JETSTREAM,
+    "noida": NOIDA,
+    "patroni": PATRONI,
+    "pekko": APACHE_PEKKO,
+    "pgkeys": PG_KEYS,
+    "pgoutbox": PG_OUTBOX,
+    "postgres": POSTGRES,
+    "pysyncobj": PYSYNCOBJ,
+    "redis": REDIS,
+    "redis-cluster": REDIS_CLUSTER,
+    "redis-redlock": REDIS_REDLOCK,
+    "redis-sentinel": REDIS_SENTINEL,
+    "serf": SERF,
+    "tansu": TANSU,
+    "temporal": TEMPORAL,
+    "xa": XA,
+    "zookeeper": ZOOKEEPER,
 }
 
 
 def system_names() -> tuple[str, ...]:
     """Names of all known systems, ours and third parties'."""
-    return tuple(sorted({*OURS, *plugged("systems"), *files.KNOWN}))
+    return tuple(sorted({*OURS, *plugins.names("systems"), *files.KNOWN}))
 
 
-def system_named(name: str) -> System:
-    """The adapter of that name.
+def description_of(name: str) -> Declared[Any, Any]:
+    """The declaration of the system of that name.
 
     Raises:
-        UsageError: there is none, or it is broken.
+        UsageError: there is none, or its plug-in is broken.
     """
     if name in OURS:
-        return OURS[name]()
-    if name in files.KNOWN and (declared := files.declared(name)) is not None:
-        return adapter_of(replace(declared, name=name))()
-    found = plugged_system(name)
-    if found is None:
-        raise unknown_product("system", name, system_names())
-    assert isinstance(found, System)
+        return OURS[name]
+    if name in files.KNOWN and isinstance(found := files.declared(name), Declared):
+        return replace(found, name=name)
+    if name not in plugins.names("systems"):
+        raise plugins.unknown_product("system", name, system_names())
+    if not isinstance(found := plugins.load("systems", name), Declared):
+        where = f"system {name!r} of {plugins.origin('systems', name)}"
+        raise UsageError(f"{where} is not a bench.systems.declared.Declared: let its entry point name one")
     return found
-
-
-def description_of(name: str) -> Description[Any]:
-    """What is known of the system of that name without starting it.
-
-    Raises:
-        UsageError: there is none, or it is broken.
-    """
-    return described(system_named(name))

@@ -343,6 +343,8 @@ def build_configs(family: Family, params: Mapping[str, Any], nodes: int) -> tupl
             together = len(chosen) > 1 and all(_accepts(struct, {name: chosen[name]}, nodes) for name in chosen)
             raise Refused(f"parameter {error}", together) from None
         configs.append(config)
+    if family.check_size is not None:
+        family.check_size(configs[0], nodes)
     return configs[0], configs[1]
 
 
@@ -388,6 +390,11 @@ def format_value(value: Any) -> str:
 
 
 def _attribute_docs(struct: type) -> dict[str, str]:
+    """The help of each field, from the nearest class that describes it."""
+    return {name: text for each in reversed(struct.__mro__) for name, text in _own_docs(each).items()}
+
+
+def _own_docs(struct: type) -> dict[str, str]:
     """The ``Attributes:`` section of a class's docstring: name -> one paragraph. ``a, b: text`` documents both."""
     docs: dict[str, str] = {}
     names: list[str] = []

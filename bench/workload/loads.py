@@ -104,7 +104,7 @@ def with_functions(workload: Workload, mix: Mix) -> Workload:
 
 def served(kind: Kind, family: Family) -> tuple[str, ...]:
     """The functions of a kind whose requests the protocol's clients take."""
-    taken = family.client.handlers.request
+    taken = family.client.handlers.request if family.requests is None else family.requests
     known = tuple(function for function, request in kind.requests.items() if request in taken)
     known = tuple(function for function in known if kind.needs.get(function, function) in known)
     return tuple(function for function in family.functions if function in known) if kind.name == REGISTER else known

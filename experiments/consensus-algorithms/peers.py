@@ -16,7 +16,7 @@ from bench.results.answer import Metric, Source, number, words
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import Column, compared
 from bench.sweep.panels import lines, pairs
-from bench.systems import system_named
+from bench.systems.registry import description_of
 from bench.trial import Trial
 from bench.units import nanoseconds, plural
 from bench.workload.spec import Workload
@@ -25,7 +25,7 @@ if TYPE_CHECKING:
     import pandas as pd
 
 PEERS = ("etcd", "pysyncobj", "zookeeper", "postgres")
-LACKING = {name: reason for name in PEERS if (reason := system_named(name).missing())}
+LACKING = {name: reason for name in PEERS if (reason := description_of(name).missing())}
 INSTALLED = [name for name in PEERS if name not in LACKING]
 ONE = ("postgres",)
 """A single server: nobody takes over, and nobody can be cut off from it."""
@@ -129,7 +129,7 @@ def _answer(rates: pd.Series[float], struck: pd.DataFrame) -> str:
         if peer in names and ours & set(rates[peer].index):
             return (
                 f"Our Raft reaches {ratio(rates, 'raft', peer)} the throughput of {peer}, depending on the load. "
-                f"It is a bare replicated log in Python, while {peer} also has {system_named(peer).does_more}."
+                f"It is a bare replicated log in Python, while {peer} also has {description_of(peer).does_more}."
             )
     if len(rates):
         return f"The highest throughput is {rates.max():,.0f} operations per second."
@@ -240,7 +240,7 @@ sweep = Sweep(
         "The servers and the load share this machine. Where the load generator fills its core, a result shows the "
         "generator's speed.",
         "PySyncObj does not sync its journal; the others sync what they acknowledge.",
-        *(f"Unlike our Raft, {name} has {system_named(name).does_more}." for name in INSTALLED),
+        *(f"Unlike our Raft, {name} has {description_of(name).does_more}." for name in INSTALLED),
     ),
 )
 

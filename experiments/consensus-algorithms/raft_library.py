@@ -20,7 +20,7 @@ from bench.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult, side_by_side
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.side_by_side import Plotted
-from bench.systems import system_named
+from bench.systems.registry import description_of
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
 
@@ -28,7 +28,7 @@ PROGRAM = Path(__file__).with_name("raftkv") / "raftkv"
 TITLES = {"raft": "our Raft", "raftkv": "Go library", "etcd": "etcd"}
 LACKING = {
     "raftkv": None if PROGRAM.is_file() else "run go build in experiments/consensus-algorithms/raftkv",
-    "etcd": system_named("etcd").missing(),
+    "etcd": description_of("etcd").missing(),
 }
 FAULTS = ("pause leader at 500ms for 500ms", "crash leader at 2s")
 

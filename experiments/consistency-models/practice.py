@@ -27,7 +27,7 @@ from bench.network.spec import Network, Regions
 from bench.results.answer import Metric, shown, words
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import Column, compared
-from bench.systems import system_named
+from bench.systems.registry import description_of
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
 from bench.units import nanoseconds
@@ -150,7 +150,7 @@ STORES = {
 LACKING = {
     store.protocol: reason
     for store in STORES.values()
-    if store.basis == "measured" and (reason := system_named(store.protocol).missing())
+    if store.basis == "measured" and (reason := description_of(store.protocol).missing())
 }
 LEFT_OUT = [f"The rows of {name} are left out: {reason}." for name, reason in LACKING.items()]
 

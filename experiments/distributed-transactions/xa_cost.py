@@ -16,7 +16,7 @@ from bench.sweep.comparisons import Column, compared, statistic
 from bench.sweep.findings import comparable
 from bench.sweep.panels import lines
 from bench.sweep.subsets import only
-from bench.systems import system_named
+from bench.systems.registry import description_of
 from bench.trial import Trial
 from bench.units import nanoseconds, plural
 from bench.workload.spec import Workload
@@ -36,7 +36,7 @@ DEATHS = 4
 """In one trial: often nobody is in doubt."""
 MIX = (("transfer", 0.99), ("balances", 0.01))
 """Few reads, as each locks all accounts; without any, nothing could be judged."""
-LACKING = system_named("xa").missing()
+LACKING = description_of("xa").missing()
 
 
 def trial(accounts: str, clients: int, down_s: float) -> Trial:

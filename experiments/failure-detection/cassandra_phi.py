@@ -16,13 +16,13 @@ from bench.results.grid import listed
 from bench.runtime.opinions import DEEMED_DOWN
 from bench.sweep import Conclusion, Sweep, SweepResult, side_by_side
 from bench.sweep.side_by_side import Plotted
-from bench.systems import system_named
+from bench.systems.registry import description_of
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
 from bench.units import nanoseconds
 from bench.workload.spec import Workload
 
-MISSING = system_named("cassandra").missing()
+MISSING = description_of("cassandra").missing()
 LIKE_CASSANDRA = {"detector": "phi-exponential", "period_s": 1.0, "cap_s": 2.0, "first_gap_s": 2.0, "grace_s": 15.0}
 HISTORY_S, BETWEEN_S = 25.0, 6.0
 """Seconds of heartbeats before the first pause, and between two pauses."""

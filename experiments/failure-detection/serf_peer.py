@@ -13,12 +13,12 @@ from bench.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.panels import pairs
-from bench.systems import system_named
+from bench.systems.registry import description_of
 from bench.trial import Trial
 from bench.units import nanoseconds, plural
 from bench.workload.spec import Workload
 
-MISSING = system_named("serf").missing()
+MISSING = description_of("serf").missing()
 KILL_S, LOAD_S = 2.0, 14.0
 """After a second or two all know each other; the longest suspicion that others confirm is over long before the end."""
 

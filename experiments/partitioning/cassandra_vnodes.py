@@ -14,13 +14,13 @@ from bench.results.answer import shown
 from bench.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult, side_by_side
 from bench.sweep.side_by_side import Plotted
-from bench.systems import system_named
+from bench.systems.registry import description_of
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
 from bench.units import nanoseconds, plural
 from bench.workload.spec import Workload
 
-MISSING = system_named("cassandra").missing()
+MISSING = description_of("cassandra").missing()
 NODES = 5
 WRITES, RATE = 9000, 300.0
 NETWORK = Network(latency=Constant(nanoseconds(0.01)), client_latency=Constant(0))

@@ -18,8 +18,8 @@ import msgspec
 from bench.results.answer import Choice, Comparison, Metric, shown, words
 from bench.results.grid import listed
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
-from bench.systems import system_named
 from bench.systems.redis.slots import SLOTS, slot_of
+from bench.systems.registry import description_of
 from bench.trial import Result, Trial, failovers
 from bench.trial.record import RunRecord
 from bench.units import nanoseconds
@@ -196,7 +196,7 @@ def _answer(df: pd.DataFrame) -> str:
 
 
 def _details(df: pd.DataFrame) -> list[str]:
-    systems = {name: system_named(name) for name in df["system"].unique()}
+    systems = {name: description_of(name) for name in df["system"].unique()}
     versions = [f"{name}: {each.version()}" for name, each in systems.items() if not each.missing()]
     tuned = [
         f"{PRODUCTS[system]} is tuned with "

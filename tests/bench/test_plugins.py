@@ -106,7 +106,7 @@ def test_it_is_listed_with_whose_it_is_and_what_is_broken(run: Run) -> None:
     assert "my-hot write 75%, read 25% [quorumbench-mychain]" in " ".join(run("list", "workloads").stdout.split())
     shown = " ".join(run("list", "systems").stdout.split())
     assert ": a dictionary [quorumbench-mychain]" in shown
-    why = "system 'my-nothing' of quorumbench-mychain is not a bench.systems.System"
+    why = "system 'my-nothing' of quorumbench-mychain is not a bench.systems.declared.Declared"
     assert f"my-nothing BROKEN: {why}" in shown
     assert "patience_s=1" in run("list", "mychain").stdout
 
@@ -132,7 +132,7 @@ WHOSE = "of quorumbench-mychain"
         (("run", "mymisnamed"), 2, "calls itself 'mychain'"),
         (("run", "mychian"), 2, "did you mean 'mychain'"),
         (("run", "raft", "--workload", "my-wrong"), 2, "is not a bench.workload.spec.Workload"),
-        (("run", "my-nothing"), 2, f"system 'my-nothing' {WHOSE} is not a bench.systems.System"),
+        (("run", "my-nothing"), 2, f"system 'my-nothing' {WHOSE} is not a bench.systems.declared.Declared"),
         (("run", "my-register", "--latency", "5ms"), 2, "leave the latency out"),
         (("run", "my-register", "--fault", "partition halves at 1s for 1s"), 2, "give it crashes and pauses"),
         (("run", "raft", "--workload", "my-hto"), 2, "did you mean 'my-hot'"),

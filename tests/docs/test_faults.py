@@ -132,7 +132,7 @@ def test_the_real_systems_are_those_that_declare_a_fault() -> None:
         systems(has_no_links),
         systems(lambda system: not system.capabilities.client_links),
         systems(lambda system: not system.capabilities.power_loss),
-        systems(lambda system: not system.slow_disks),
+        [],  # every system takes slow disks
         systems(lambda system: system.clock_jumps),
     ]
     actions = {name.strip("`"): tuple(code(names)) for name, names in rows("| system | actions |")}

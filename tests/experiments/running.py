@@ -12,13 +12,13 @@ from pathlib import Path
 from typing import Any
 
 from bench.advisor.questions import Configuration, Trials, catalog
-from bench.systems import system_named
 from bench.systems.declared import Member
 from bench.systems.mongodb import program as mongodb
 from bench.systems.mysql import program as mysql
 from bench.systems.patroni.program import PATRONI
 from bench.systems.postgres import program as postgres
 from bench.systems.redis import program as redis
+from tests.bench.systems.clusters import started
 
 from .asked import situation
 
@@ -34,7 +34,7 @@ def printed(name: str, typed: str, out: Path) -> Sequence[Configuration]:
 @asynccontextmanager
 async def running(system: str, nodes: int, **settings: Any) -> AsyncIterator[Any]:
     """The cluster of an adapter, without a proxy or a load."""
-    cluster = await system_named(system).start(nodes, settings)
+    cluster = await started(system, nodes, settings)
     try:
         yield cluster
     finally:

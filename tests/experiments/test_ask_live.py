@@ -29,8 +29,8 @@ from bench.advisor.questions.subjects import failover_timers as timers
 from bench.advisor.questions.subjects.primaries import packed
 from bench.faults.spec import Cut
 from bench.report.pages.answer import page
-from bench.systems import description_of, system_named
 from bench.systems.etcd.system import EtcdSettings
+from bench.systems.registry import description_of
 from bench.trial import Trial
 from bench.trial.mutation import load_family
 from bench.trial.params import build_configs
@@ -182,7 +182,7 @@ def test_the_answer_says_why_no_server_ran(tmp_path: Path, monkeypatch: pytest.M
 
 
 def needs(adapter: str, name: str, typed: str) -> Any:
-    missing = system_named(adapter).missing()
+    missing = description_of(adapter).missing()
     return pytest.param(name, typed, marks=pytest.mark.skipif(missing is not None, reason=str(missing)))
 
 

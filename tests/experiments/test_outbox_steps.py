@@ -13,11 +13,12 @@ import pytest
 from bench.advisor.questions import Configuration
 from bench.advisor.questions.subjects import relays
 from bench.systems.postgres.program import connect
-from bench.systems.postgres.system import Postgres
+from bench.systems.registry import description_of
+from tests.bench.systems.clusters import started
 
 from .asked import script, situation
 
-MISSING = Postgres().missing()
+MISSING = description_of("postgres").missing()
 pytestmark = [
     pytest.mark.long,
     pytest.mark.live,
@@ -72,7 +73,7 @@ async def decoded(database: Any) -> list[int]:
 
 @asynccontextmanager
 async def server() -> AsyncIterator[Any]:
-    group = await Postgres().start(1, {"request_timeout_s": 20.0})
+    group = await started("postgres", 1, {"request_timeout_s": 20.0})
     try:
         async with asyncio.timeout(120):
             yield group

@@ -14,8 +14,8 @@ from pathlib import Path
 import pytest
 import yaml
 
-from bench.systems import description_of
 from bench.systems.cassandra.connection import UNANSWERED, CqlError
+from bench.systems.registry import description_of
 from tests.bench.systems.clusters import starts
 from tests.bench.systems.existing.java_servers import WITHIN_S, OwnCassandra
 from tests.bench.systems.existing.servers import until

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 
-from ..declared import Capabilities, Declared, Role, adapter_of
+from ..declared import Capabilities, Declared, Role
 from . import promises
 from .client import MEMBER
 from .cluster import CassandraCluster
@@ -57,4 +57,3 @@ DECLARED: Declared[CassandraSettings, CassandraCluster] = Declared(
     client=CassandraCluster.new_client,
     existing=ExistingCassandra,
 )
-Cassandra = adapter_of(DECLARED)

@@ -17,7 +17,7 @@ from typing import Annotated, Any
 from protocols.parameters import Count, Within
 from protocols.requests.membership import IsUp
 
-from ..declared import Asked, Capabilities, Cluster, Declared, Member, Options, Role, Router, Settings, adapter_of
+from ..declared import Asked, Capabilities, Cluster, Declared, Member, Options, Role, Router, Settings
 from ..serf.system import LONGEST, PUSH_PULL_S, REJOIN_S, Belief, belief
 from . import system as consul
 from .program import ASK_S, CONSUL, ERRORS, UNANSWERED, Http, connect, told
@@ -185,4 +185,3 @@ DECLARED: Declared[GossipSettings, GossipCluster] = Declared(
     rejoin=GossipCluster.rejoined,
     disconnect=GossipCluster.close_logs,
 )
-ConsulGossip = adapter_of(DECLARED)

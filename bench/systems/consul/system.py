@@ -17,7 +17,7 @@ from protocols.parameters import Within
 from protocols.requests import Cas, Inspect, Read, Update, Write
 from protocols.risks import FAILOVER, Happened, Promise
 
-from ..declared import Asked, Capabilities, Cluster, Declared, Member, Options, Refused, Role, Router, adapter_of
+from ..declared import Asked, Capabilities, Cluster, Declared, Member, Options, Refused, Role, Router
 from ..declared.settings import LockSettings
 from ..locks.holders import LOCK_ALLOWS, Library, lock_promises
 from .lock_client import NODE
@@ -199,4 +199,3 @@ DECLARED: Declared[ConsulSettings, Cluster[ConsulSettings]] = Declared(
     leader=leader,
     terms=terms,
 )
-Consul = adapter_of(DECLARED)

@@ -4,7 +4,6 @@
 """
 
 from ..interface import Asked, Refused, Unsure
-from .adapter import Adapter, adapter_of
 from .cluster import Cluster
 from .description import Capabilities
 from .pool import Bound, Pool
@@ -14,7 +13,6 @@ from .settings import Settings
 from .system import Declared
 
 __all__ = [
-    "Adapter",
     "Asked",
     "Bound",
     "Capabilities",
@@ -31,7 +29,6 @@ __all__ = [
     "Rule",
     "Settings",
     "Unsure",
-    "adapter_of",
     "found",
     "listens",
 ]

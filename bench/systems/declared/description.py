@@ -1,7 +1,7 @@
 """What a trial knows of a real system before it starts, and what it can ask of one that runs.
 
-Both have two implementations: declared systems (:mod:`.system`, :mod:`.cluster`), and adapters that were written for
-the first interface (:mod:`.wrapped`).
+Both have two implementations: declared systems (:mod:`.system`, :mod:`.cluster`), and servers that the user already
+runs (:mod:`..existing.attached`).
 """
 
 from __future__ import annotations
@@ -289,11 +289,6 @@ class Description(ABC, Generic[S]):
     @abstractmethod
     def clock_jumps(self) -> bool:
         """Whether the clocks of its members can jump."""
-
-    @property
-    def slow_disks(self) -> bool:
-        """Whether it follows ``slow_disks`` of its :class:`Surroundings`, and has :meth:`Started.own_servers`."""
-        return False
 
     @property
     def member_links(self) -> bool:

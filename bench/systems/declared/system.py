@@ -79,11 +79,6 @@ class Declared(Description[S], Generic[S, C]):
         return self.jump_clock is not None
 
     @property
-    def slow_disks(self) -> bool:
-        """True, because its cluster starts the members."""
-        return True
-
-    @property
     def changes_user(self) -> bool:
         """Whether one of its programs names a user."""
         return any(each.user for each in self.programs(self.settings(), self.nodes))

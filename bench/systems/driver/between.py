@@ -22,8 +22,6 @@ from ...trial import Trial
 from ...trial.harness import DIRECT, PRIVATE_NETWORK, PROXY
 from ..declared.description import Description
 from ..declared.layout import Layout
-from ..declared.wrapped import described
-from ..interface import System
 from ..processes import namespaces
 from ..processes.machines import Machines
 from ..proxy.links import Links, Pair
@@ -39,9 +37,8 @@ DRAWS = 101
 Possible = Action | Crash | Pause | ClockJump | LinkFault | Outage | RollingRestart | SlowDisk
 
 
-def common_faults(adapters: Sequence[System | Description[Any]]) -> tuple[str, ...]:
+def common_faults(systems: Sequence[Description[Any]]) -> tuple[str, ...]:
     """The kinds of faults that all of these systems can be given, whomever they hit, with this user's rights."""
-    systems = [described(each) for each in adapters]
     kinds = ["crash", "pause"]
     if all(_single(system) or not why_not_parted(system) for system in systems):
         kinds.append("partition")
@@ -112,7 +109,7 @@ class Between(NamedTuple):
 
 def check_fault(
     fault: AnyFault,
-    adapter: System | Description[Any],
+    system: Description[Any],
     servers: Sequence[str],
     clients: Sequence[str],
     *,
@@ -126,7 +123,7 @@ def check_fault(
     Raises:
         UsageError: it cannot.
     """
-    system, told = described(adapter), format_fault(fault)
+    told = format_fault(fault)
     can = system.capabilities
     parted = can.spans_privately if far else can.member_links or can.packet_links
     if isinstance(fault, LinkFault):
@@ -162,9 +159,9 @@ def check_fault(
             check_upgrade(fault, system, len(servers))
     elif isinstance(fault, SlowDisk):
         check_target(fault.target, servers, clients, roles=targets)
-        check_slow_disk(fault, system, far=far)
+        check_slow_disk(fault, far=far)
     elif not isinstance(fault, Crash | Pause):
-        more = ", rolling restarts" + ", slow disks" * system.slow_disks
+        more = ", rolling restarts, slow disks"
         more += ", power losses" if can.power_loss and not far else ""
         more += ", partitions, and slow or lossy links" if parted else ""
         raise UsageError(f"members of {system.name} can be given crashes and pauses{more}, not {told}")
@@ -174,20 +171,20 @@ def check_fault(
 
 
 def _with_reason(system: Description[Any], end: str = "") -> str:
-    """The system's name, with the reason why nothing can be put between its members if the adapter has one."""
+    """The system's name, with the reason why nothing can be put between its members if it declares one."""
     reason = system.capabilities.no_member_links
     return f"{system.name}, {reason}{end}" if reason else system.name
 
 
 def between(
-    trial: Trial, faults: Sequence[Possible], adapter: System | Description[Any], machines: Machines | None = None
+    trial: Trial, faults: Sequence[Possible], system: Description[Any], machines: Machines | None = None
 ) -> Between:
     """Where a trial needs a proxy or a private network; ``machines``: those of its members, if not just this one.
 
     Raises:
         UsageError: there can be none, whatever rights the machines give.
     """
-    system, far = described(adapter), machines is not None and machines.far
+    far = machines is not None and machines.far
     can = system.capabilities
     if far and not (can.machines or can.spans_privately):
         raise UsageError(
@@ -210,7 +207,7 @@ def between(
     if asked and not (can.spans_privately if far else front or system.member_links):
         raise UsageError(f"{system.name} cannot have the TCP proxy{' on several machines' * far}: leave --link out")
     found = _between_members(trial, hinders_members(trial, faults), system, machines)
-    # some adapters know a proxy between members only: their clients reach everybody at once
+    # some systems know a proxy between members only: their clients reach everybody at once
     return found._replace(clients=front and (asked or clients or any(map(hits_clients, faults))))
 
 

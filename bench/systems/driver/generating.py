@@ -19,7 +19,7 @@ from ...trial import Trial
 from ...workload.final import Order, Seen
 from ...workload.generator import Part
 from ..declared.cluster import Cluster
-from ..declared.description import Contacts
+from ..declared.description import Contacts, Started
 from ..proxy.links import Links, Pair
 from ..registry import description_of
 from .between import proxy
@@ -31,6 +31,8 @@ from .nodes import Connection, connect_all
 
 class Generating:
     """What the driver can call; it is also the :class:`.nodes.Home` of its clients."""
+
+    group: Started
 
     def __init__(self, writer: asyncio.StreamWriter) -> None:
         self._writer = writer

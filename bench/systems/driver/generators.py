@@ -21,7 +21,6 @@ from ...errors import HarnessError
 from ...trial import Trial
 from ...workload.generator import Part
 from ..declared.description import Description
-from ..declared.system import Declared
 from .between import Between
 
 ANSWER_S = 60.0
@@ -30,7 +29,7 @@ UNASKED = -1
 """The number of a message with which a generator ends the trial."""
 
 
-def why_one(trial: Trial, system: Description[Any], between: Between, *, far: bool) -> str:
+def why_one(trial: Trial, system: Description[Any], between: Between) -> str:
     """Why only the driver's own process can drive this load; empty if others can."""
     if trial.existing is not None:
         return "with --connect, only the driver talks to the server"
@@ -38,13 +37,7 @@ def why_one(trial: Trial, system: Description[Any], between: Between, *, far: bo
         return f"the clients of {system.name} run in the driver only"
     if trial.workload.kind == "lock":
         return "the driver keeps what the locks guard"
-    if between.packets:
-        return "only one process of clients is inside the private network"
-    if isinstance(system, Declared):  # an adapter's ``for_generator`` gets nothing but ports
-        return ""
-    if between.clients:
-        return f"the driver delays and cuts the links of the clients of {system.name}"
-    return f"only the driver can reach the members of {system.name} on other machines" if far else ""
+    return "only one process of clients is inside the private network" if between.packets else ""
 
 
 def put(writer: asyncio.StreamWriter, *message: Any) -> None:

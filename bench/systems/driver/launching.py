@@ -21,8 +21,6 @@ from ...trial import Trial
 from ...trial.record import RunRecord
 from ...workload.loads import kind_of, make_load
 from ..declared.description import Description
-from ..declared.wrapped import described
-from ..interface import System
 from ..processes.enclosure import Enclosure
 from ..processes.keepers import HERE, Call
 from ..processes.machines import Machines
@@ -36,7 +34,7 @@ from .run import SystemRun
 
 def run_system(
     trial: Trial,
-    system: System | Description[Any],
+    system: Description[Any],
     family: Family,
     settings: Any,
     progress: Callable[[str], None] | None = None,
@@ -58,7 +56,6 @@ def run_system(
         UsageError: it cannot be run here, or not with this trial.
         HarnessError: a server did not start.
     """
-    system = described(system)
     registers = kind_of(trial.workload, family).name == "register" != family.kind
     if registers and Read not in system.requests:
         raise UsageError(f"{system.name} has no registers to read or write: it serves {', '.join(family.kinds)}")

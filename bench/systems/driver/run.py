@@ -111,7 +111,7 @@ class SystemRun:
         self.between = between(trial, self.faults, system, machines)
         self._disks = needs_disks(self.faults, self.servers, zones_of(trial.network, self.servers, self.clients))
         wanted = trial.generators or 1
-        self.one_generator = why_one(trial, system, self.between, far=far)
+        self.one_generator = why_one(trial, system, self.between)
         if reason := self.one_generator if wanted > 1 else "":
             wanted = 1
             say(f"one load generator, not {trial.generators}: {reason}")

@@ -4,12 +4,11 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Iterable, Mapping, Sequence
-from typing import Any
 
 from ...errors import UsageError
 from ...faults.notation import format_fault
 from ...faults.spec import AnyFault, SlowDisk
-from ..declared.description import Description, Started
+from ..declared.description import Started
 from ..processes import seccomp
 from ..processes.syncs import Seen
 from .exits import WATCH_S, Stopped
@@ -21,13 +20,11 @@ def has_slow_disks(faults: Iterable[AnyFault]) -> bool:
     return any(isinstance(fault, SlowDisk) for fault in faults)
 
 
-def check_slow_disk(fault: SlowDisk, system: Description[Any], *, far: bool) -> None:
+def check_slow_disk(fault: SlowDisk, *, far: bool) -> None:
     """Raise :class:`UsageError` unless it can be injected. Other machines are asked when they get their members."""
     told = f"fault '{format_fault(fault)}'"
     if is_client(fault.target):
         raise UsageError(f"{told}: clients have no disk, so name a server")
-    if not system.slow_disks:
-        raise UsageError(f"{told}: the adapter of {system.name} starts its own servers, whose syncs cannot be delayed")
     if not far and (reason := seccomp.missing()):
         raise UsageError(reason)
 

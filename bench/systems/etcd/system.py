@@ -13,7 +13,7 @@ from msgspec.structs import force_setattr
 from protocols.requests import Cas, Inspect, Read, Update, Write
 
 from ..clients.multiplexed import Standby
-from ..declared import Asked, Capabilities, Cluster, Declared, Member, Options, Refused, Role, Router, adapter_of
+from ..declared import Asked, Capabilities, Cluster, Declared, Member, Options, Refused, Role, Router
 from ..declared.defaults import DefaultFloat
 from ..declared.settings import LockSettings
 from ..locks.holders import LOCK_ALLOWS, Library, lock_promises
@@ -290,4 +290,3 @@ DECLARED: Declared[EtcdSettings, EtcdCluster] = Declared(
     actions={"move-leader": EtcdCluster.move_leader},
     disconnect=EtcdCluster.close_channels,
 )
-Etcd = adapter_of(DECLARED)

@@ -17,7 +17,6 @@ from ...faults.spec import AnyFault, Crash, LossyLink, Partition, Pause, SlowLin
 from ...plugins import protocol_names
 from ...trial import Trial
 from ...workload.loads import kind_of, make_load
-from ..declared import Declared
 from ..driver.between import between, check_fault
 from ..driver.linkfaults import LinkFault, hits_members, is_client
 from ..registry import OURS, description_of
@@ -36,9 +35,9 @@ def server_type(name: str) -> type[Server[Any]]:
         UsageError: it has none.
     """
     found = None if name in protocol_names() else description_of(name)
-    if isinstance(found, Declared) and found.existing is not None:
+    if found is not None and found.existing is not None:
         return found.existing
-    offered = [each for each in OURS if isinstance(other := description_of(each), Declared) and other.existing]
+    offered = [name for name, system in OURS.items() if system.existing]
     raise UsageError(f"{name} does not take --connect; these systems do: {', '.join(offered)}")
 
 

@@ -20,7 +20,7 @@ from protocols.requests.effects import Submit
 from ...checkers.verdict import Verdict
 from ...errors import HarnessError
 from ...trial.record import QUIET
-from ..declared import Asked, Capabilities, Declared, Member, Options, Refused, Role, Settings, Unsure, adapter_of
+from ..declared import Asked, Capabilities, Declared, Member, Options, Refused, Role, Settings, Unsure
 from ..postgres.application import LOOK_S, Application
 from ..programs.ours import GROUP_MEMBER
 from .client import connection
@@ -320,4 +320,3 @@ DECLARED: Declared[GroupsSettings, GroupsCluster] = Declared(
     actions={"hang": _action(HUNG), "slow": _action(SLOW)},
     audit=GroupsCluster.check_groups,
 )
-KafkaGroups = adapter_of(DECLARED)

@@ -22,16 +22,10 @@ from ...errors import HarnessError, UsageError
 from ..processes.environment import server_environment
 from ..processes.groups import Processes
 from ..processes.servers import TAIL
-from .guarded import PATIENCE_S, Guarded, Worker
+from .guarded import Guarded, Worker
 
 MOST = 64
 """Holders on one machine: each is a Python of its own."""
-LOCK_DEFAULTS: Mapping[str, Any] = {"lock_work_s": 0.0, "lock_wait_s": PATIENCE_S, "lock_fence": False}
-LOCK_EXPLAINS: Mapping[str, str] = {
-    "lock_work_s": "seconds between reading what a lock guards and writing it",
-    "lock_wait_s": "seconds for which a client tries to acquire a lock",
-    "lock_fence": "whether what a lock guards refuses a token older than one that it has seen",
-}
 
 
 def lock_promises(settings: Any) -> tuple[str, ...]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from functools import partial
 
-from ..declared import Capabilities, Declared, Member, Options, Refused, Role, Unsure, adapter_of
+from ..declared import Capabilities, Declared, Member, Options, Refused, Role, Unsure
 from ..declared.roles import CLIENT
 from .program import MONGOD, MONGOS, UNANSWERED, once
 from .system import (
@@ -146,4 +146,3 @@ DECLARED: Declared[ShardedSettings, MongoCluster] = Declared(
     actions={"move-range": move_range, "step-down": MongoCluster.step_down},
     disconnect=MongoCluster.close_monitors,
 )
-MongoDBSharded = adapter_of(DECLARED)

@@ -12,7 +12,7 @@ from protocols.requests import Cas, Read, Write
 from protocols.risks import FAILOVER, Happened, Promise
 
 from ...errors import HarnessError
-from ..declared import Capabilities, Cluster, Declared, Member, Pool, Refused, Role, Router, Settings, adapter_of
+from ..declared import Capabilities, Cluster, Declared, Member, Pool, Refused, Role, Router, Settings
 from ..declared.roles import CLIENT
 from ..declared.router import Where
 from .program import ERRORS, MONGOD, ROUTED_ERRORS, UNANSWERED, Document, Monitor, Wire, connect, once
@@ -319,4 +319,3 @@ DECLARED: Declared[MongoSettings, MongoCluster] = Declared(
     actions={"step-down": MongoCluster.step_down},
     disconnect=MongoCluster.close_monitors,
 )
-MongoDB = adapter_of(DECLARED)

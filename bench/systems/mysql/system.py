@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Sequence
 
-from ..declared import Asked, Capabilities, Cluster, Declared, Member, Options, Refused, Role, adapter_of
+from ..declared import Asked, Capabilities, Cluster, Declared, Member, Options, Refused, Role
 from ..declared.roles import CLIENT
 from .client import MEMBER, MysqlClient
 from .group import Group
@@ -100,4 +100,3 @@ DECLARED: Declared[MysqlSettings, MysqlCluster] = Declared(
     actions={"switchover": _switch_over},
     disconnect=lambda cluster: cluster.topology.close(),
 )
-Mysql = adapter_of(DECLARED)

@@ -27,7 +27,6 @@ from ..declared import (
     Router,
     Rule,
     Settings,
-    adapter_of,
 )
 from ..declared.roles import CLIENT
 from ..etcd import program as etcd
@@ -372,4 +371,3 @@ DECLARED: Declared[PatroniSettings, PatroniCluster] = Declared(
     actions={"switchover": PatroniCluster.switchover, "failover": PatroniCluster.failover},
     disconnect=PatroniCluster.end,
 )
-Patroni = adapter_of(DECLARED)

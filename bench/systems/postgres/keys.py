@@ -15,7 +15,7 @@ import msgspec
 from protocols.requests.effects import Submit
 
 from ...checkers.verdict import Verdict
-from ..declared import Asked, Capabilities, Declared, Member, Options, Role, Settings, Unsure, adapter_of
+from ..declared import Asked, Capabilities, Declared, Member, Options, Role, Settings, Unsure
 from ..programs.ours import SERVICE
 from .application import DATABASE, DATABASE_ROLE, Application
 from .services.charges import HEADER, PATH, Charge
@@ -153,4 +153,3 @@ DECLARED: Declared[KeysSettings, KeysCluster] = Declared(
     audit=KeysCluster.check_replies,
     libraries=(("aiohttp", "aiohttp"),),
 )
-PgKeys = adapter_of(DECLARED)

@@ -17,19 +17,7 @@ from protocols.events import Attempted, Sequenced
 from protocols.requests.effects import Submit
 
 from ...checkers.verdict import Verdict
-from ..declared import (
-    Asked,
-    Capabilities,
-    Declared,
-    Member,
-    Options,
-    Refused,
-    Role,
-    Router,
-    Settings,
-    Unsure,
-    adapter_of,
-)
+from ..declared import Asked, Capabilities, Declared, Member, Options, Refused, Role, Router, Settings, Unsure
 from ..programs.brokers import NATS, RABBITMQ
 from ..programs.ours import SERVICE
 from .application import DATABASE, DATABASE_ROLE, Application
@@ -207,4 +195,3 @@ DECLARED: Declared[OutboxSettings, Outbox] = Declared(
     client=_client,
     audit=_audit,
 )
-PgOutbox = adapter_of(DECLARED)

@@ -15,7 +15,7 @@ from protocols.risks import CRASH, Happened, Promise
 
 from ...checkers.harm import WORDS
 from ..clients.short_path import DONE, ShortPath
-from ..declared import Asked, Capabilities, Cluster, Declared, Member, Options, Pool, Role, Router, adapter_of
+from ..declared import Asked, Capabilities, Cluster, Declared, Member, Options, Pool, Role, Router
 from ..declared.settings import LockSettings
 from ..locks.holders import LOCK_ALLOWS, Library, lock_promises
 from .existing import ExistingPostgres
@@ -199,4 +199,3 @@ DECLARED: Declared[PostgresSettings, PostgresCluster] = Declared(
     holder=_holder,
     existing=ExistingPostgres,
 )
-Postgres = adapter_of(DECLARED)

@@ -52,8 +52,6 @@ TAIL = 6
 """Lines of a log that are shown in messages."""
 LOG_BYTES = 1_000_000
 """How much of the end of each log a trial keeps."""
-REQUEST_TIMEOUT = "how long a client waits for an answer; at most a fifth of the load, where nothing is said"
-"""What the setting ``request_timeout_s``, which all systems have, does."""
 
 
 class Exit(NamedTuple):

@@ -1,6 +1,6 @@
 """Signals, restarts and faults of links on distant machines: each leaves early, and names the time at which it is due.
 
-A group's methods take no time as an argument, and adapters override them. So the time travels beside the call, in a
+A group's methods take no time as an argument, and systems override them. So the time travels beside the call, in a
 context variable, down to :class:`.scattered.Scattered`.
 """
 

@@ -27,7 +27,6 @@ from ..declared import (
     Router,
     Rule,
     Settings,
-    adapter_of,
 )
 from ..processes.servers import START_S
 from .program import BUS, CLUSTER_NODE, UNANSWERED, ReplyError, Resp, connect, once
@@ -333,4 +332,3 @@ DECLARED: Declared[ClusterSettings, Sharded] = Declared(
     actions={"move-slots": Sharded.move_slots},
     disconnect=Sharded.disconnect,
 )
-RedisCluster = adapter_of(DECLARED)

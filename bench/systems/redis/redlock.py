@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from protocols.requests import Inspect, Update
 
-from ..declared import Asked, Capabilities, Cluster, Declared, Role, adapter_of
+from ..declared import Asked, Capabilities, Cluster, Declared, Role
 from ..declared.settings import LockSettings
 from ..locks.holders import LOCK_ALLOWS, Library, lock_promises
 from . import system as redis
@@ -50,4 +50,3 @@ DECLARED: Declared[RedlockSettings, Cluster[RedlockSettings]] = Declared(
     jump_clock=redis.jump_clock,
     libraries=(("pottery", "pottery"),),
 )
-RedisRedlock = adapter_of(DECLARED)

@@ -10,7 +10,7 @@ from typing import Any
 from protocols.requests import Cas, Inspect, Read, Update, Write
 from protocols.risks import FAILOVER, Happened, Promise
 
-from ..declared import Asked, Capabilities, Declared, Member, Options, Pool, Refused, Role, Router, Unsure, adapter_of
+from ..declared import Asked, Capabilities, Declared, Member, Options, Pool, Refused, Role, Router, Unsure
 from ..declared.settings import LockSettings
 from ..locks import holders
 from .program import ERRORS, REDIS, SENTINEL, UNANSWERED, Resp, connect, once
@@ -271,4 +271,3 @@ DECLARED: Declared[SentinelSettings, Monitored] = Declared(
     actions={"failover": Monitored.fail_over},
     disconnect=Monitored.disconnect,
 )
-RedisSentinel = adapter_of(DECLARED)

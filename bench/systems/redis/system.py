@@ -23,19 +23,7 @@ from ...errors import UsageError
 from ...runtime.ray.machine.hostclock import monotonic_ns
 from ..clients.connection import Reconnecting
 from ..clients.short_path import DONE, ShortPath
-from ..declared import (
-    Asked,
-    Capabilities,
-    Cluster,
-    Declared,
-    Member,
-    Options,
-    Refused,
-    Role,
-    Router,
-    Unsure,
-    adapter_of,
-)
+from ..declared import Asked, Capabilities, Cluster, Declared, Member, Options, Refused, Role, Router, Unsure
 from ..declared.settings import LockSettings
 from ..locks.guarded import Worker
 from ..locks.holders import LOCK_ALLOWS, Library, Locking, lock_promises
@@ -351,4 +339,3 @@ DECLARED: Declared[RedisSettings, RedisCluster] = Declared(
     jump_clock=jump_clock,
     disconnect=RedisCluster.close_shared,
 )
-Redis = adapter_of(DECLARED)

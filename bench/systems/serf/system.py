@@ -19,19 +19,7 @@ from typing import Any, Literal, NamedTuple
 from protocols.requests.membership import IsUp
 
 from ..clients.connection import Reconnecting
-from ..declared import (
-    Asked,
-    Capabilities,
-    Cluster,
-    Declared,
-    Errors,
-    Member,
-    Options,
-    Role,
-    Router,
-    Settings,
-    adapter_of,
-)
+from ..declared import Asked, Capabilities, Cluster, Declared, Errors, Member, Options, Role, Router, Settings
 from .program import GOSSIP, SERF, UNANSWERED, Rpc, connect
 
 AGENT = "agent"
@@ -203,4 +191,3 @@ DECLARED: Declared[SerfSettings, SerfCluster] = Declared(
     rejoin=SerfCluster.rejoined,
     disconnect=SerfCluster.close_logs,
 )
-Serf = adapter_of(DECLARED)

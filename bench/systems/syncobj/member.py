@@ -1,4 +1,4 @@
-"""One PySyncObj peer that clients can ask: ``python member.py NAME FOLDER PORTS CLIENT_PORT LOW HIGH BOUND``.
+"""One PySyncObj peer that clients can ask: ``python member.py JOURNAL PORTS CLIENT_PORT LOW HIGH BOUND``.
 
 The first of the ports is the one at which others reach this member; it listens at ``BOUND``, as a proxy may have that.
 A client sends lines ``NUMBER function key value...`` and gets the answers ``NUMBER ok result``, ``NUMBER refused why``
@@ -110,9 +110,9 @@ class Asked(asyncio.Protocol):
 
 async def main() -> None:
     """See the module."""
-    name, folder, ports, client_port, low, high, bound = sys.argv[1:]
+    journal, ports, client_port, low, high, bound = sys.argv[1:]
     me, *others = [f"127.0.0.1:{port}" for port in ports.split(",")]
-    store = Store(me, others, f"{folder}/{name}.journal", float(low), float(high), f"127.0.0.1:{bound}")
+    store = Store(me, others, journal, float(low), float(high), f"127.0.0.1:{bound}")
     loop = asyncio.get_running_loop()
     server = await loop.create_server(lambda: Asked(store, loop), "127.0.0.1", int(client_port))
     await server.serve_forever()

@@ -1,115 +1,101 @@
-"""PySyncObj as a group on the loopback: Raft in one Python library, each member a process of its own."""
+"""PySyncObj on the loopback: Raft in one Python library, with each member in a process of its own."""
 
 from __future__ import annotations
 
 import asyncio
 import importlib.metadata
 import importlib.util
-import sys
-from collections.abc import Mapping
+from contextlib import closing, suppress
 from pathlib import Path
-from typing import TYPE_CHECKING, ClassVar, cast
+from typing import Any
+
+from protocols.requests import Cas, Read, Write
 
 from ...errors import UsageError
-from ..declared import Errors, Router
-from ..interface import Client, Group, Refused, Unsure
-from ..processes.groups import LocalGroup, settings_of
-from ..processes.servers import REQUEST_TIMEOUT
+from ...workload.generator import ANOTHER
+from ..declared import (
+    Asked,
+    Capabilities,
+    Cluster,
+    Declared,
+    Errors,
+    Member,
+    Options,
+    Refused,
+    Role,
+    Router,
+    Settings,
+    Unsure,
+)
+from ..processes.servers import START_S
+from ..programs.ours import Ours
+from .connection import Connection, connect
 
-if TYPE_CHECKING:
-    from ..proxy.links import Links
-
-DEFAULTS = {"election_timeout_s": 1.0, "request_timeout_s": 1.0}
-"""An election timeout is drawn from one to two times the first."""
 LEAST_ELECTION_S = 0.01
 """PySyncObj refuses an election timeout of three heartbeats or less; a member sends one every 2 ms."""
+PROBE_S = 1.0
+"""Seconds that a member has to say who leads, or to show that it serves."""
 MEMBER = Path(__file__).with_name("member.py")
+SERVER, PEER = "server", "peer"
 
 
-class PySyncObj:
-    """See :class:`..interface.System`."""
+class SyncObjSettings(Settings, frozen=True, kw_only=True):
+    """Settings of PySyncObj.
 
-    name = "pysyncobj"
-    about = "Raft as a Python library, with a journal that is not synced (PyPI: pysyncobj)"
-    promises = "cas-register"
-    values = "numbers"
-    single_threaded = True
-    does_more = "log compaction by fork, batteries (replicated locks, queues, counters) and encryption"
-    defaults: Mapping[str, float] = DEFAULTS
-    explains: ClassVar[Mapping[str, str]] = {
-        "election_timeout_s": "without a word of a leader, one to two times as long, a member wants to lead",
-        "request_timeout_s": REQUEST_TIMEOUT,
-    }
-    links: Links | None = None
-    front: Links | None = None
+    Attributes:
+        election_timeout_s: A member that has not heard from a leader for one to two times this long starts an election.
+    """
+
+    election_timeout_s: float = 1.0
+
+    def validate(self, nodes: int) -> None:
+        """Refuse an election timeout at which PySyncObj would not start."""
+        super().validate(nodes)
+        if self.election_timeout_s < LEAST_ELECTION_S:
+            given = f"election_timeout_s {self.election_timeout_s:g} of pysyncobj"
+            raise UsageError(f"{given} is out of range: at least {LEAST_ELECTION_S:g}")
+
+
+class Peer(Ours):
+    """:mod:`.member`. Its options are ``others``, the ports of the other members, and ``election_s``."""
+
+    ports = ("client", PEER)
+    start_s = START_S
 
     def missing(self) -> str | None:
-        """See :class:`..interface.System`."""
-        if importlib.util.find_spec("pysyncobj") is None:
-            return "PySyncObj is not installed: pip install pysyncobj"
-        return None
+        """How to install the library, unless it is there."""
+        return None if importlib.util.find_spec("pysyncobj") else "PySyncObj is not installed: pip install pysyncobj"
 
     def version(self) -> str:
-        """See :class:`..interface.System`."""
+        """The version of the library."""
         return importlib.metadata.version("pysyncobj")
 
-    def check(self, nodes: int, settings: Mapping[str, float]) -> None:
-        """See :class:`..interface.Asked`."""
-        known = settings_of(self.name, DEFAULTS, settings, None)
-        if known["election_timeout_s"] < LEAST_ELECTION_S:
-            raise UsageError(
-                f"election_timeout_s {known['election_timeout_s']:g} of {self.name} is out of range: at least "
-                f"{LEAST_ELECTION_S:g}"
-            )
+    def command(self, member: Member, options: Any) -> list[str]:
+        """The member, with its journal in its data folder."""
+        peers = ",".join(map(str, [member.advertised[PEER], *options["others"]]))
+        timeouts = options["election_s"], 2 * options["election_s"]
+        arguments = f"{member.name}/journal", peers, member.port, *timeouts, member.ports[PEER]
+        return [self.path(), str(MEMBER), *map(str, arguments)]
 
-    async def start(self, nodes: int, settings: Mapping[str, float]) -> Group:
-        """See :class:`..interface.System`."""
-        self.check(nodes, settings)
-        group = PySyncObjGroup(nodes, settings_of(self.name, DEFAULTS, settings, self.missing()), self.links)
-        group.front = self.front
-        await group.begin()
-        return group
-
-
-class PySyncObjGroup(LocalGroup):
-    """See :class:`..interface.Group` and :class:`..declared.router.Members`."""
-
-    load_over = False
-
-    def __init__(self, nodes: int, settings: Mapping[str, float], links: Links | None = None) -> None:
-        super().__init__("pysyncobj", nodes)
-        self.timeout_s = settings["request_timeout_s"]
-        self._election_s = settings["election_timeout_s"]
-        ports = self.servers.ports(self.members[0], 2 * nodes)
-        self._peers = dict(zip(self.members, ports[:nodes], strict=True))
-        self._ports = dict(zip(self.members, ports[nodes:], strict=True))
-        self.member = {name: name for name in self.members}
-        self._links = links
-        self._advertised = self._peers
-        self._connections: dict[tuple[str, int | None], Connection] = {}
-
-    async def prepare(self) -> None:
-        """See :class:`..processes.servers.LocalGroup`."""
-        if self._links is not None:
-            self._advertised = await self._links.open(self._peers, self.servers.owner)
-
-    def command(self, member: str) -> list[str]:
-        """See :class:`..processes.servers.LocalGroup`."""
-        others = [port for name, port in self._advertised.items() if name != member]
-        ports = ",".join(map(str, [self._advertised[member], *others]))
-        arguments = [member, str(self.servers.folder), ports, str(self._ports[member])]
-        timeouts = [str(self._election_s), str(2 * self._election_s)]
-        return [sys.executable, str(MEMBER), *arguments, *timeouts, str(self._peers[member])]
-
-    async def serves(self, member: str) -> bool:
-        """See :class:`..processes.servers.LocalGroup`."""
+    async def answers(self, member: Member) -> bool:
+        """Whether a read through it is committed."""
         try:
-            await (await self.connection(member)).ask("read k0", 1.0)
+            async with asyncio.timeout(PROBE_S):
+                with closing(await connect((member.address, member.port))) as connection:
+                    await connection.ask("read k0", PROBE_S)
         except (OSError, Refused, Unsure):
             return False
         return True
 
-    async def connection(self, member: str, client: int | None = None) -> Connection:
+
+class SyncObjCluster(Cluster[SyncObjSettings]):
+    """The members, and the connections to them."""
+
+    def open(self) -> None:
+        """Begin without connections."""
+        self.connections: dict[tuple[str, int | None], Connection] = {}
+
+    async def connection(self, member: Member, client: int | None = None) -> Connection:
         """The connection to a member that clients share; a new one if the last one broke.
 
         A client with a proxy before it has one of its own.
@@ -117,135 +103,89 @@ class PySyncObjGroup(LocalGroup):
         Raises:
             OSError: the member does not listen, or cannot be reached in time.
         """
-        whose = member, None if self.front is None else client
-        known = self._connections.get(whose)
+        whose = member.name, None if self.front is None else client
+        known = self.connections.get(whose)
         if known is None or known.broken:
-            async with asyncio.timeout(self.timeout_s):
-                where = await self.way(member, self._ports[member], client)
-                _, known = await asyncio.get_running_loop().create_connection(Connection, *where)
-            self._connections[whose] = known
+            async with asyncio.timeout(self.settings.request_timeout_s):
+                known = self.connections[whose] = await connect(await self.reach(member, client))
         return known
 
-    async def client(self, number: int) -> Client:
-        """See :class:`..interface.Group`."""
-        return PySyncObjClient(self, number)
 
-    def of(self, role: str, shard: str = "") -> tuple[str, ...]:
-        """All members."""
-        return self.members
+class SyncObjClient:
+    """A client of registers, whose values are the numbers in their first eight bytes."""
 
-    def at(self, port: int) -> None:
-        """No member redirects a client."""
-
-    async def leader(self, shard: str = "") -> str | None:
-        """See :class:`..interface.Group`."""
-        names = {f"127.0.0.1:{port}": name for name, port in self._advertised.items()}
-        for member in self.members:
-            if self.servers.alive(member):
-                try:
-                    told = await (await self.connection(member)).ask("leader", 1.0)
-                except (OSError, Refused, Unsure):
-                    continue
-                if told in names:
-                    return names[told]
-        return None
-
-    async def disconnect(self) -> None:
-        """See :class:`..processes.servers.LocalGroup`."""
-        for connection in self._connections.values():
-            connection.close()
-
-
-class Connection(asyncio.Protocol):
-    """A connection to one member: requests and answers, matched by number."""
-
-    def __init__(self) -> None:
-        self.broken = False
-        self._number = 0
-        self._rest = b""
-        self._open: dict[int, asyncio.Future[str]] = {}
-        self._transport: asyncio.Transport | None = None
-
-    def connection_made(self, transport: asyncio.BaseTransport) -> None:
-        """See :class:`asyncio.Protocol`."""
-        self._transport = cast(asyncio.Transport, transport)  # uvloop's transports do not inherit from it
-
-    def connection_lost(self, error: Exception | None) -> None:
-        """See :class:`asyncio.Protocol`."""
-        self.broken = True
-        for waiting in self._open.values():
-            if not waiting.done():
-                waiting.set_exception(Unsure("the connection broke"))
-        self._open.clear()
-
-    def data_received(self, data: bytes) -> None:
-        """See :class:`asyncio.Protocol`."""
-        *lines, self._rest = (self._rest + data).split(b"\n")
-        for line in lines:
-            number, word, rest = line.decode().split(" ", 2)
-            waiting = self._open.pop(int(number), None)
-            if waiting is None or waiting.done():
-                continue
-            if word == "ok":
-                waiting.set_result(rest)
-            else:
-                waiting.set_exception((Refused if word == "refused" else Unsure)(f"PySyncObj's reason {rest}"))
-
-    async def ask(self, question: str, within_s: float) -> str:
-        """The member's answer.
-
-        Raises:
-            Refused, Unsure: see :class:`..interface.Client`.
-        """
-        if self.broken or self._transport is None:
-            raise Refused("no connection")
-        self._number += 1
-        number = self._number
-        self._open[number] = waiting = asyncio.get_running_loop().create_future()
-        self._transport.write(f"{number} {question}\n".encode())
-        try:
-            return await asyncio.wait_for(waiting, within_s)
-        except TimeoutError:
-            raise Unsure(f"no answer within {within_s:g} s") from None
-        finally:
-            self._open.pop(number, None)
-
-    def close(self) -> None:
-        """Leave."""
-        if self._transport is not None:
-            self._transport.abort()
-
-
-class PySyncObjClient:
-    """See :class:`..interface.Client`."""
-
-    def __init__(self, group: PySyncObjGroup, number: int) -> None:
-        self._group = group
+    def __init__(self, cluster: SyncObjCluster, number: int) -> None:
+        self._cluster = cluster
         self._number = number
-        self._router = Router(group, number, "", Errors())
+        self._router: Router[Member] = Router(cluster, number, SERVER, Errors())
 
-    async def _ask(self, question: str, *, reads: bool = False) -> str:
-        async def send(member: str) -> str:
+    async def ask(self, request: Read | Write | Cas) -> bytes | None:
+        """See :class:`..interface.Asked`."""
+        if isinstance(request, Read):
+            found = await self._send(f"read {request.key}", reads=True)
+            return None if found == "None" else int(found).to_bytes(8, "big")
+        if isinstance(request, Write):
+            await self._send(f"write {request.key} {_number(request.value)}")
+            return None
+        if request.expected is None:
+            raise Refused("a compare-and-set of a key without a value")  # the members compare numbers
+        swapped = await self._send(f"cas {request.key} {_number(request.expected)} {_number(request.value)}")
+        return request.expected if swapped == "True" else ANOTHER
+
+    async def _send(self, line: str, *, reads: bool = False) -> str:
+        async def send(member: Member) -> str:
             try:
-                connection = await self._group.connection(member, self._number)
+                connection = await self._cluster.connection(member, self._number)
             except OSError as error:
                 raise Refused(f"no connection: {str(error) or 'no answer in time'}") from None
-            return await connection.ask(question, self._group.timeout_s)
+            return await connection.ask(line, self._cluster.settings.request_timeout_s)
 
         return await self._router.ask(send, reads=reads)
 
-    async def read(self, key: str) -> int | None:
-        """See :class:`..interface.Client`."""
-        told = await self._ask(f"read {key}", reads=True)
-        return None if told == "None" else int(told)
-
-    async def write(self, key: str, value: int) -> None:
-        """See :class:`..interface.Client`."""
-        await self._ask(f"write {key} {value}")
-
-    async def cas(self, key: str, expected: int, value: int) -> bool:
-        """See :class:`..interface.Client`."""
-        return await self._ask(f"cas {key} {expected} {value}") == "True"
-
     async def close(self) -> None:
-        """Do nothing: the group owns the connections."""
+        """Do nothing: the cluster owns the connections."""
+
+
+def _number(value: bytes) -> int:
+    return int.from_bytes(value[:8], "big")
+
+
+def _options(cluster: SyncObjCluster, member: Member) -> Options:
+    others = [each.advertised[PEER] for each in cluster.of(SERVER) if each is not member]
+    return {"others": others, "election_s": cluster.settings.election_timeout_s}
+
+
+async def _client(cluster: SyncObjCluster, number: int) -> Asked:
+    return SyncObjClient(cluster, number)
+
+
+async def _leader(cluster: SyncObjCluster, shard: str) -> Member | None:
+    """The leader according to the first member that knows one."""
+    members = {f"{each.advertised_address}:{each.advertised[PEER]}": each for each in cluster.of(SERVER)}
+    for member in members.values():
+        if member.alive:
+            with suppress(OSError, Refused, Unsure):
+                if (named := await (await cluster.connection(member)).ask("leader", PROBE_S)) in members:
+                    return members[named]
+    return None
+
+
+async def _disconnect(cluster: SyncObjCluster) -> None:
+    for connection in cluster.connections.values():
+        connection.close()
+
+
+DECLARED: Declared[SyncObjSettings, SyncObjCluster] = Declared(
+    name="pysyncobj",
+    about="Raft as a Python library, with a journal that is not synced (PyPI: pysyncobj)",
+    does_more="log compaction by fork, batteries (replicated locks, queues, counters) and encryption",
+    settings=SyncObjSettings,
+    values="numbers",
+    single_threaded=True,
+    capabilities=Capabilities(member_links=True, client_links=True),
+    cluster=SyncObjCluster,
+    roles=lambda settings, nodes: [Role(SERVER, Peer(), nodes, _options, proxied=(PEER,))],
+    client=_client,
+    leader=_leader,
+    disconnect=_disconnect,
+)

@@ -34,7 +34,6 @@ from ..declared import (
     Router,
     Settings,
     Unsure,
-    adapter_of,
 )
 from ..declared.roles import CLIENT
 from ..postgres.program import CONNECTIONS, POSTGRES
@@ -288,4 +287,3 @@ DECLARED: Declared[XaSettings, XaCluster] = Declared(
     killed=XaCluster.note_death,
     audit=XaCluster.check_branches,
 )
-Xa = adapter_of(DECLARED)

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Literal
 
 from protocols.requests import Cas, Inspect, Read, Update, Write
 
-from ..declared import Asked, Capabilities, Cluster, Declared, Member, Options, Role, adapter_of
+from ..declared import Asked, Capabilities, Cluster, Declared, Member, Options, Role
 from ..declared.defaults import DefaultFloat, DefaultInt
 from ..declared.settings import LockSettings
 from ..locks.holders import LOCK_ALLOWS, Library, lock_promises
@@ -180,4 +180,3 @@ DECLARED: Declared[ZooKeeperSettings, ZooKeeperCluster] = Declared(
     leader=ZooKeeperCluster.latest_leader,
     terms=ZooKeeperCluster.highest_epoch,
 )
-ZooKeeper = adapter_of(DECLARED)

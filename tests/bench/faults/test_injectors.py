@@ -12,7 +12,7 @@ from bench.faults.targets import NO_LEADER
 from bench.history import OK
 from bench.metrics.recovery import leader_at
 from bench.run import run_trial
-from bench.systems import description_of
+from bench.systems.registry import description_of
 
 MS = 10**6
 SERVERS, CLIENTS = {"n1", "n2", "n3"}, {"c1", "c2", "c3", "c4"}

@@ -9,7 +9,7 @@ from bench.assessment.bottleneck import LOCK_HELD, SERVICE_TIME, UNKNOWN, bottle
 from bench.history.emitted import Emitted
 from bench.metrics.utilization import utilization
 from bench.run import run_trial
-from bench.systems import description_of
+from bench.systems.registry import description_of
 from bench.trial.durations import round_trip_s
 from bench.trial.record import Mark, RunRecord
 

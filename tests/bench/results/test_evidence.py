@@ -148,9 +148,9 @@ def test_ranges_and_text_have_columns_that_seaborn_can_plot(swept: SweepResult) 
 @pytest.mark.live
 @pytest.mark.long
 def test_a_sweep_of_real_servers_stores_history_and_logs(tmp_path: Path) -> None:
-    from bench.systems import system_named
+    from bench.systems.registry import description_of
 
-    if reason := system_named("etcd").missing():
+    if reason := description_of("etcd").missing():
         pytest.skip(reason)
     result = bench.run_sweep("etcd", {"nodes": [3]}, seeds=1, out=tmp_path, duration=1)
     (row,) = result.rows

@@ -18,8 +18,7 @@ from bench.report.sentences.setup import operations_text
 from bench.run import run_trial
 from bench.runtime.ignored import APPLIED, RULES, Setup, warnings_for
 from bench.subject import subject_of
-from bench.systems import description_of
-from bench.systems.registry import OURS
+from bench.systems.registry import OURS, description_of
 from bench.trial import Trial
 from bench.trial.programs import ProgramSettings
 from bench.workload.spec import Workload

@@ -2,14 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from typing import Any
 
 import pytest
 
-from bench.systems import description_of
+from bench.subject import subject_of
 from bench.systems.declared.description import Surroundings
 from bench.systems.processes.servers import LOOPBACK, Servers
+from bench.systems.registry import description_of
+from bench.trial.params import build_configs
 
 
 def starts(name: str) -> Callable[[Any], Any]:
@@ -27,3 +29,13 @@ async def exposed(name: str, address: str = LOOPBACK, **surroundings: Any) -> An
     cluster.servers.exposed = True
     await cluster.begin()
     return cluster
+
+
+def settings_of(name: str, nodes: int, given: Mapping[str, Any]) -> Any:
+    """The validated settings of a system, as a trial would have them."""
+    return build_configs(subject_of(name).family, given, nodes)[0]
+
+
+async def started(name: str, nodes: int, given: Mapping[str, Any], **surroundings: Any) -> Any:
+    """The running cluster of a system, which the caller must close."""
+    return await description_of(name).start(settings_of(name, nodes, given), nodes, Surroundings(**surroundings))

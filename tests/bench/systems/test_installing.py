@@ -8,10 +8,9 @@ from pathlib import Path
 
 import pytest
 
-from bench.systems import description_of
 from bench.systems.declared import Declared
 from bench.systems.installing import NEEDS, commands
-from bench.systems.registry import OURS
+from bench.systems.registry import OURS, description_of
 
 
 def test_every_system_but_the_positive_controls_has_commands() -> None:

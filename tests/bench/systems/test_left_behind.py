@@ -20,8 +20,7 @@ import pytest
 from bench.provenance import ROOT
 from bench.runtime.ray.machine import janitor
 from bench.runtime.ray.machine.bootstrap import DISK
-from bench.systems import system_named
-from bench.systems.registry import OURS
+from bench.systems.registry import OURS, description_of
 
 pytestmark = [pytest.mark.live, pytest.mark.external, pytest.mark.long]
 GONE_S = 30.0
@@ -30,7 +29,7 @@ GONE_S = 30.0
 
 def present(name: str) -> pytest.MarkDecorator:
     """Skip where the system is not installed."""
-    reason = system_named(name).missing()
+    reason = description_of(name).missing()
     return pytest.mark.skipif(reason is not None, reason=str(reason))
 
 
@@ -86,7 +85,7 @@ def running(name: str, home: Path, disk: Path) -> Iterator[subprocess.Popen[str]
 
     A proxy stands before clients, and one of them is cut off; but some libraries have connections of their own.
     """
-    direct = not hasattr(system_named(name), "front")
+    direct = not description_of(name).capabilities.client_links
     apart = [] if direct else ["--client-latency", "1ms", "--fault", "isolate c1 at 50ms for 59s"]
     faults = [*apart, "--fault", "pause n1 at 100ms for 59s"]
     command = [sys.executable, "-m", "bench", "run", name, "--duration", "60", *faults]

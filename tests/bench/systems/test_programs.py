@@ -12,14 +12,16 @@ import pytest
 
 import bench
 from bench.errors import UsageError
-from bench.systems import Refused, Unsure, description_of, system_named
 from bench.systems.consul.program import CONSUL
 from bench.systems.declared import Declared, Member, Role, found
 from bench.systems.declared.roles import Secrets
 from bench.systems.etcd.program import ETCD
+from bench.systems.interface import Refused, Unsure
 from bench.systems.postgres.program import POSTGRES, connect
 from bench.systems.processes.servers import Servers
+from bench.systems.registry import description_of
 from protocols.requests import Transfer, Write
+from tests.bench.systems.clusters import started
 
 SHORT = {"duration": 1, "clients": 2, "rate": 40}
 
@@ -145,7 +147,7 @@ def _segments() -> set[str]:
 
 
 async def _killed() -> None:
-    group: Any = await system_named("postgres").start(1, {})
+    group: Any = await started("postgres", 1, {})
     try:
         segment = (group.member["n1"].path / "data/postmaster.pid").read_text().splitlines()[6].split()[1]
         assert segment in _segments()
@@ -169,7 +171,7 @@ CREATE OR REPLACE TRIGGER fails BEFORE INSERT ON accounts EXECUTE FUNCTION fails
 
 
 async def _errors() -> None:
-    group: Any = await system_named("postgres").start(1, {"request_timeout_s": 3.0})
+    group: Any = await started("postgres", 1, {"request_timeout_s": 3.0})
     try:
         client, own = await group.client(0), await connect(group.member["n1"], within_s=10)
         for code, outcome in (("40001", Refused), ("40003", Unsure), ("XX000", Unsure)):

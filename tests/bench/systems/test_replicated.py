@@ -11,9 +11,9 @@ import pytest
 from bench.faults.notation import parse_fault
 from bench.run import run_trial
 from bench.runtime.ray.machine.bootstrap import DISK
-from bench.systems import description_of
 from bench.systems.driver.family import family_of
 from bench.systems.processes import namespaces
+from bench.systems.registry import description_of
 from bench.trial import Trial
 from bench.trial.timing import timing_of
 from bench.workload.spec import Workload

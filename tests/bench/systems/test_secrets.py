@@ -11,11 +11,11 @@ from typing import Any
 import psutil
 import pytest
 
-from bench.systems import description_of
 from bench.systems.declared import Member
 from bench.systems.declared.description import Surroundings
 from bench.systems.patroni.program import API
 from bench.systems.redis.program import ReplyError, Resp
+from bench.systems.registry import description_of
 from bench.systems.xa.coordinator.branch import Unreachable
 from bench.systems.xa.coordinator.mariadb import MariaSession
 

@@ -10,8 +10,8 @@ import socket
 import subprocess
 import sys
 import time
+from dataclasses import replace
 from pathlib import Path
-from typing import Any, ClassVar
 
 import psutil
 import pytest
@@ -20,39 +20,44 @@ from bench.errors import HarnessError, UsageError
 from bench.faults.spec import Crash, Partition, Pause
 from bench.provenance import ROOT
 from bench.run import run_trial
-from bench.systems import drive, system_named
-from bench.systems.driver.drive import check_fault
+from bench.systems.declared import Cluster, Member, Options, Program, Role, Settings
+from bench.systems.declared.description import Surroundings
 from bench.systems.etcd.program import ETCD
-from bench.systems.etcd.system import Etcd, EtcdSettings
-from bench.systems.interface import Refused, Unsure
-from bench.systems.processes.groups import LocalGroup, settings_of
+from bench.systems.etcd.system import EtcdSettings
+from bench.systems.registry import description_of
 from bench.systems.syncobj.system import LEAST_ELECTION_S
 from bench.trial import Trial
 from bench.workload.spec import Workload
+from tests.bench.systems.clusters import settings_of
+from tests.bench.systems.driver.store import STORE, Given
 
 SECOND = 1_000_000_000
 
 
-class Small(LocalGroup):
-    """Members that run a line of Python; they serve once their log says so."""
+class Line(Program):
+    """A line of Python, which serves once its log says so."""
+
+    title = binary = package = sys.executable
 
     def __init__(self, line: str) -> None:
-        super().__init__("small", 2)
         self.line = line
 
-    def command(self, member: str) -> list[str]:
+    def command(self, member: Member, options: Options) -> list[str]:
         return [sys.executable, "-u", "-c", self.line]
 
-    async def serves(self, member: str) -> bool:
-        return "ready" in self.servers.log(member).read_text()
+    async def answers(self, member: Member) -> bool:
+        return "ready" in member.log()
 
-    async def disconnect(self) -> None:
-        """No connections."""
+
+def small(line: str) -> Cluster[Settings]:
+    """Two members that run the line, before their start."""
+    system = replace(STORE, name="small", roles=lambda settings, nodes: [Role("server", Line(line), nodes)])
+    return Cluster(system, Given(), 2, Surroundings())  # type: ignore[arg-type]
 
 
 def test_members_are_killed_paused_restarted_and_gone_at_the_end() -> None:
     async def scenario() -> None:
-        group = Small("print('ready'); import time; time.sleep(600)")
+        group = small("print('ready'); import time; time.sleep(600)")
         await group.begin()
         folder, pid = group.servers.folder, group.servers.pid("n1")
         group.pause("n2")
@@ -73,22 +78,25 @@ def test_members_are_killed_paused_restarted_and_gone_at_the_end() -> None:
 
 
 def test_a_member_that_dies_while_it_starts_is_told_with_the_end_of_its_log() -> None:
-    group = Small("import sys; print('no room on the disk'); sys.exit(3)")
+    group = small("import sys; print('no room on the disk'); sys.exit(3)")
     with pytest.raises(HarnessError, match="n1 ended with 3 while it started; its log ends:\nno room on the disk"):
         asyncio.run(group.begin())
     assert not group.servers.folder.exists()
 
 
 def test_a_member_that_never_serves_is_given_up() -> None:
-    group = Small("print('thinking'); import time; time.sleep(600)")
+    group = small("")
+
+    async def serves() -> bool:
+        return False
 
     async def scenario() -> None:
         try:
-            group.servers.start("n1", group.command("n1"))
+            group.servers.start("n1", [sys.executable, "-uc", "print('thinking'); import time; time.sleep(600)"])
             async with asyncio.timeout(60):
                 while not group.servers.tail("n1"):
                     await asyncio.sleep(0.01)
-            await group.servers.ready("n1", lambda: group.serves("n1"), within_s=0.4)
+            await group.servers.ready("n1", serves, within_s=0.4)
         finally:
             await group.close()
 
@@ -97,7 +105,7 @@ def test_a_member_that_never_serves_is_given_up() -> None:
 
 
 def test_a_program_that_is_not_there_is_named() -> None:
-    group = Small("")
+    group = small("")
     with pytest.raises(HarnessError, match="cannot be started: /no/such/program: No such file"):
         group.servers.start("n1", ["/no/such/program"])
     asyncio.run(group.close())
@@ -106,9 +114,11 @@ def test_a_program_that_is_not_there_is_named() -> None:
 DRIVER = """
 import asyncio, sys
 sys.path.insert(0, {root!r})
-from tests.bench.systems.test_systems import Small
+from tests.bench.systems.test_systems import small
+from bench.systems.registry import description_of
+from tests.bench.systems.clusters import started
 async def main():
-    group = Small("print('ready'); import time; time.sleep(600)")
+    group = small("print('ready'); import time; time.sleep(600)")
     await group.begin()
     group.pause("n2")
     print(group.servers.folder, *(group.servers.pid(name) for name in group.members), flush=True)
@@ -133,22 +143,14 @@ def test_a_killed_driver_leaves_no_process_and_no_folder() -> None:
     assert not [pid for pid in pids if psutil.pid_exists(int(pid))]
 
 
-def test_what_cannot_be_asked_is_refused_in_a_sentence() -> None:
-    with pytest.raises(UsageError, match="unknown setting of x 'elction_s': did you mean 'election_s'"):
-        settings_of("x", {"election_s": 1.0}, {"elction_s": 2.0}, None)
-    with pytest.raises(UsageError, match="install it"):
-        settings_of("x", {}, {}, "install it")
-    with pytest.raises(UsageError, match="crashes and pauses, not partition"):
-        check_fault(Partition(at=0, shape="halves", target="n1", length=1), 3)
-    with pytest.raises(UsageError, match="'n4' of a fault is none of leader"):
-        check_fault(Crash(at=0, target="n4", down=None), 3)
+def test_a_misspelt_system_is_refused_with_the_nearest_name() -> None:
     with pytest.raises(UsageError, match="did you mean 'etcd'"):
-        system_named("ectd")
+        description_of("ectd")
 
 
 def present(name: str) -> object:
     """A mark that skips where the system is not installed, with what to install."""
-    missing = system_named(name).missing()
+    missing = description_of(name).missing()
     return pytest.mark.skipif(missing is not None, reason=str(missing))
 
 
@@ -157,21 +159,20 @@ def present(name: str) -> object:
 @pytest.mark.external
 @pytest.mark.parametrize("name", [pytest.param(name, marks=present(name)) for name in ("etcd", "pysyncobj")])
 def test_a_group_survives_the_death_of_its_leader_and_is_judged(name: str) -> None:
-    system = system_named(name)
     load = Workload(clients=6, keys=3, mix=(("read", 0.4), ("write", 0.4), ("cas", 0.2)))
     faults = (
         Crash(at=SECOND, target="leader", down=SECOND),
         Pause(at=5 * SECOND, target="follower", length=SECOND // 2),
     )
     settings = {"election_timeout_s": 0.5, "request_timeout_s": 1.0}
-    driven = asyncio.run(drive(system, 3, load, 6.0, settings=settings, faults=faults))
-    assert [kind for _, kind, _ in driven.faults] == ["crash", "pause"]
-    back = driven.back_s()
-    assert back is not None and 0.05 < back < 5.0, "its leader was killed, and another one was elected"
-    assert driven.throughput_ops_s() > 10
-    assert [verdict.verdict for verdict in driven.verdicts(system)] == ["valid"]
-    assert len({operation.function for operation in driven.history}) == 3
-    assert len(driven.cpu_s) >= 2
+    trial = Trial(protocol=name, runtime="ray", duration=6 * SECOND, params=settings, workload=load, faults=faults)
+    result, record = run_trial(trial)
+    assert [fault.kind for fault in result.faults] == ["crash", "pause"]
+    assert 0.05 < result.figures["system.back_s"] < 5.0, "its leader was killed, and another one was elected"
+    assert result.throughput_ops_s > 10
+    assert result.checks["linearizable"] == "valid"
+    assert len(set(record.history.function.tolist())) == 3
+    assert len(result.costs) >= 2
 
 
 @pytest.mark.long
@@ -192,101 +193,6 @@ def test_a_group_goes_on_without_a_leader_that_is_cut_off(name: str) -> None:
     assert 0.2 < result.figures["system.back_s"] < 4.5, "after an election, and before the heal"
 
 
-class Busy:
-    """One register a key, in this process; every third compare-and-set is refused without a look at it."""
-
-    name, about, promises, does_more = "busy", "", "cas-register", ""
-    members = ("n1",)
-    defaults: ClassVar[dict[str, float]] = {}
-
-    def __init__(self) -> None:
-        self.data: dict[str, int] = {}
-        self.asked = 0
-
-    def missing(self) -> str | None:
-        return None
-
-    def version(self) -> str:
-        return "1.0"
-
-    async def start(self, nodes: int, settings: object) -> Busy:
-        return self
-
-    async def client(self, number: int) -> Busy:
-        return self
-
-    async def leader(self) -> str:
-        return "n1"
-
-    def cpu_s(self) -> dict[str, float]:
-        return {}
-
-    async def read(self, key: str) -> int | None:
-        await asyncio.sleep(0)
-        return self.data.get(key)
-
-    async def write(self, key: str, value: int) -> None:
-        await asyncio.sleep(0)
-        self.data[key] = value
-
-    async def cas(self, key: str, expected: int, value: int) -> bool:
-        await asyncio.sleep(0)
-        self.asked += 1
-        if self.asked % 3 == 0:
-            raise Refused("busy")
-        if self.data.get(key) != expected:
-            return False
-        self.data[key] = value
-        return True
-
-    async def close(self) -> None:
-        """Nothing is open."""
-
-
-def test_a_compare_and_set_that_was_refused_is_not_taken_for_one_that_saw_another_value() -> None:
-    """It was, once, and PySyncObj's histories were called wrong for it."""
-    system: Any = Busy()
-    load = Workload(clients=4, keys=1, mix=(("read", 0.4), ("write", 0.2), ("cas", 0.4)))
-    driven = asyncio.run(drive(system, 1, load, 0.2))
-    assert driven.refused > 5
-    assert [verdict.verdict for verdict in driven.verdicts(system)] == ["valid"]
-
-
-class Forgetful(Busy):
-    """Its leader dies with a request of every client, which nobody will ever answer."""
-
-    defaults: ClassVar[dict[str, float]] = {"request_timeout_s": 1.0}
-
-    async def start(self, nodes: int, settings: object) -> Busy:
-        assert isinstance(settings, dict)
-        self.timeout_s = settings.get("request_timeout_s", self.defaults["request_timeout_s"])
-        self.swallows = 0
-        return self
-
-    def kill(self, member: str) -> None:
-        self.swallows = 4
-
-    async def restart(self, member: str) -> None:
-        """It never was away for long."""
-
-    async def write(self, key: str, value: int) -> None:
-        if self.swallows:
-            self.swallows -= 1
-            await asyncio.sleep(self.timeout_s)
-            raise Unsure("no answer")
-        await super().write(key, value)
-
-
-def test_a_system_that_serves_again_is_seen_to_also_in_a_short_run() -> None:
-    system: Any = Forgetful()
-    load = Workload(clients=4, keys=4, mix=(("write", 1.0),))
-    driven = asyncio.run(drive(system, 1, load, 0.5, faults=[Crash(at=SECOND // 10, target="leader", down=None)]))
-    back = driven.back_s()
-    assert back is not None and back < 0.3, "its clients have given up what is lost"
-    asyncio.run(drive(system, 1, load, 0.1, settings={"request_timeout_s": 3.0}))
-    assert system.timeout_s == 3.0, "who asks for it has it"
-
-
 @pytest.mark.parametrize("election_s", [0.005, 0.05, 0.3, 1.0, 20.0, 50.0])
 def test_heartbeats_of_etcd_follow_its_election_timeout(election_s: float) -> None:
     """etcd ends at once with fewer than five heartbeats in an election timeout."""
@@ -301,13 +207,13 @@ def test_heartbeats_of_etcd_follow_its_election_timeout(election_s: float) -> No
     [
         ({"election_timeout_s": 60.0}, "election_timeout_s 60 of etcd is out of range: 0.005 to 50"),
         ({"heartbeat_s": 0.3}, "heartbeat_s 0.3 of etcd is out of range: at most a fifth of election_timeout_s 1"),
-        ({"request_timeout_s": 0.0}, "of etcd: request_timeout_s 0 is out of range: a time above 0"),
+        ({"request_timeout_s": 0.0}, "request_timeout_s 0 is out of range: a time above 0"),
         ({"election_timeout_s": float("nan")}, "election_timeout_s nan of etcd is out of range"),
     ],
 )
 def test_what_etcd_would_refuse_is_refused_before_it_starts(given: dict[str, float], says: str) -> None:
     with pytest.raises(UsageError, match=says):
-        Etcd().check(3, given)
+        settings_of("etcd", 3, given)
 
 
 ON_ARM = """#!/bin/sh
@@ -327,7 +233,7 @@ def test_etcd_is_told_to_run_on_a_processor_that_its_makers_do_not_support(
     (tmp_path / "etcd").chmod(0o755)
     monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
     monkeypatch.delenv("ETCD_UNSUPPORTED_ARCH", raising=False)
-    assert system_named("etcd").version() == "3.4.23"
+    assert description_of("etcd").version() == "3.4.23"
     assert ETCD.architecture() == {"ETCD_UNSUPPORTED_ARCH": "arm64"}
     (tmp_path / "etcd").write_text("#!/bin/sh\necho etcd Version: 3.5.9\n")
     assert ETCD.architecture() == {}
@@ -366,7 +272,7 @@ def test_a_proxy_in_the_environment_is_not_asked_for_a_server_on_this_machine(mo
             monkeypatch.setenv(name, f"http://127.0.0.1:{proxy.getsockname()[1]}")
         for name in ("no_grpc_proxy", "no_proxy", "NO_PROXY"):
             monkeypatch.delenv(name, raising=False)
-        driven = asyncio.run(drive(system_named("etcd"), 1, Workload(clients=1, keys=1), 0.3))
-        assert driven.throughput_ops_s() > 0
+        trial = Trial(protocol="etcd", runtime="ray", nodes=1, duration=SECOND // 3, workload=Workload(clients=1))
+        assert run_trial(trial)[0].operations.ok > 0
         with pytest.raises(BlockingIOError):
             proxy.accept()

@@ -23,8 +23,9 @@ from typing import Any, NamedTuple
 
 from bench.history import OK
 from bench.history.storage import read_history
-from bench.systems import description_of, system_named
 from bench.systems.processes.servers import LOOPBACK
+from bench.systems.registry import description_of
+from tests.bench.systems.clusters import started
 
 from . import tools
 from .tools import CLIENTS, ROOT, Job, Tool
@@ -77,7 +78,7 @@ class Measured(NamedTuple):
 
 async def native(contest: Contest, seconds: int) -> Measured:
     """Start the servers, and load them with the native tool."""
-    group: Any = await system_named(contest.system).start(description_of(contest.system).nodes, contest.settings)
+    group: Any = await started(contest.system, description_of(contest.system).nodes, contest.settings)
     try:
         members = list(group.member.values())
         servers = [(LOOPBACK, each.port) for each in members]

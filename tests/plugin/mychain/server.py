@@ -1,84 +1,56 @@
-"""A "system" of one register in this process, to test that the harness finds and drives what others bring."""
+"""A "system" of registers in this process, to test that the harness finds and drives what others bring."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+import asyncio
 
-from bench.systems import Client, Group
-
-
-class MyRegister:
-    """See :class:`bench.systems.System`."""
-
-    name = "my-register"
-    about = "a dictionary"
-    promises = "cas-register"
-    does_more = "nothing"
-    defaults: Mapping[str, float] = {}
-
-    def missing(self) -> str | None:
-        return None
-
-    def version(self) -> str:
-        return "1"
-
-    async def start(self, nodes: int, settings: Mapping[str, float]) -> Group:
-        return MyGroup()
+from bench.systems.declared import Cluster, Declared, Member, Options, Program, Role, Settings
+from protocols.requests import Cas, Read, Write
 
 
-class MyGroup:
-    """See :class:`bench.systems.Group`."""
+class Sleep(Program):
+    """A process that only exists, so that a fault has something to kill."""
 
-    members = ("n1",)
+    title = binary = package = "sleep"
 
-    def __init__(self) -> None:
-        self.data: dict[str, int] = {}
+    def command(self, member: Member, options: Options) -> list[str]:
+        return ["sleep", "600"]
 
-    async def client(self, number: int) -> Client:
-        return MyClient(self.data)
+    async def answers(self, member: Member) -> bool:
+        return True
 
-    async def leader(self) -> str | None:
-        return "n1"
 
-    def kill(self, member: str) -> None:
-        self.data.clear()
-
-    def pause(self, member: str) -> None:
-        raise NotImplementedError
-
-    def resume(self, member: str) -> None:
-        raise NotImplementedError
-
-    async def restart(self, member: str) -> None:
-        """It has forgotten everything: its checker must say so."""
-
-    def cpu_s(self) -> dict[str, float]:
-        return {}
-
-    async def close(self) -> None:
-        """Nothing is left."""
+class MyCluster(Cluster[Settings]):
+    def open(self) -> None:
+        self.data: dict[str, bytes] = {}
 
 
 class MyClient:
-    """See :class:`bench.systems.Client`."""
-
-    def __init__(self, data: dict[str, int]) -> None:
+    def __init__(self, data: dict[str, bytes]) -> None:
         self.data = data
 
-    async def read(self, key: str) -> int | None:
-        import asyncio
-
+    async def ask(self, request: Read | Write | Cas) -> bytes | None:
         await asyncio.sleep(0.0005)
-        return self.data.get(key)
-
-    async def write(self, key: str, value: int) -> None:
-        self.data[key] = value
-
-    async def cas(self, key: str, expected: int, value: int) -> bool:
-        if self.data.get(key) != expected:
-            return False
-        self.data[key] = value
-        return True
+        found = self.data.get(request.key)
+        if isinstance(request, Write) or (isinstance(request, Cas) and found == request.expected):
+            self.data[request.key] = request.value
+        return None if isinstance(request, Write) else found
 
     async def close(self) -> None:
         """Nothing to do."""
+
+
+async def client(cluster: MyCluster, number: int) -> MyClient:
+    return MyClient(cluster.data)
+
+
+MY_REGISTER: Declared[Settings, MyCluster] = Declared(
+    name="my-register",
+    about="a dictionary",
+    does_more="nothing",
+    settings=Settings,
+    cluster=MyCluster,
+    roles=lambda settings, nodes: [Role("server", Sleep(), nodes)],
+    client=client,
+    killed=lambda cluster, member: cluster.data.clear(),  # it forgets everything, and its checker must say so
+)

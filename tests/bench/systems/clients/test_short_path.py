@@ -14,13 +14,13 @@ import uvloop
 
 from bench.network.latency import Constant
 from bench.runtime.ray.machine.alarm import Alarm
-from bench.systems import description_of
 from bench.systems.declared.description import Surroundings
 from bench.systems.driver.answers import answer
 from bench.systems.nats.system import STREAM, Connections
 from bench.systems.postgres import program as postgres
 from bench.systems.proxy.links import Links
 from bench.systems.redis import program as redis
+from bench.systems.registry import description_of
 from bench.systems.zookeeper.client import CREATE
 from protocols.node import Fail, Info, Ok, Outcome
 from protocols.requests import Cas, Read, Write

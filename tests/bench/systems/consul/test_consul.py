@@ -13,22 +13,20 @@ from bench.errors import UsageError
 from bench.faults.notation import parse_fault
 from bench.run import run_trial
 from bench.runtime.opinions import DEEMED_DOWN
-from bench.systems import Unsure
 from bench.systems.consul import system as consul
-from bench.systems.consul.gossip import ConsulGossip
 from bench.systems.consul.lock_client import NODE
 from bench.systems.consul.program import ERRORS, Failed, call, connect
-from bench.systems.declared import Adapter
 from bench.systems.declared.description import Surroundings
 from bench.systems.driver.family import family_of
 from bench.systems.driver.run import SystemRun
+from bench.systems.interface import Unsure
 from bench.systems.processes import namespaces
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
 from bench.units import nanoseconds
 from bench.workload.script import parse_call
 from bench.workload.spec import Workload
-from tests.bench.systems.clusters import starts
+from tests.bench.systems.clusters import settings_of, starts
 
 FEW_KEYS = Workload(clients=6, rate=50.0, keys=2)
 MANY_KEYS = Workload(clients=6, rate=50.0, keys=100_000)
@@ -60,14 +58,14 @@ def run(
 @pytest.mark.parametrize(
     ("system", "settings", "why"),
     [
-        (consul.Consul, {"raft_multiplier": 11}, "raft_multiplier 11 is out of range: 1 to 10"),
-        (consul.Consul, {"lock_delay_s": 61}, "lock_delay_s 61 is out of range: 0 to 60 seconds"),
-        (ConsulGossip, {"probe_interval_s": 0.2}, "probe_timeout_s 0.5 .* at most probe_interval_s 0.2"),
+        ("consul", {"raft_multiplier": 11}, "raft_multiplier 11 is out of range: 1 to 10"),
+        ("consul", {"lock_delay_s": 61}, "lock_delay_s 61 is out of range: 0 to 60 seconds"),
+        ("consul-gossip", {"probe_interval_s": 0.2}, "probe_timeout_s 0.5 .* at most probe_interval_s 0.2"),
     ],
 )
-def test_invalid_settings_are_refused(system: type[Adapter], settings: dict[str, Any], why: str) -> None:
+def test_invalid_settings_are_refused(system: str, settings: dict[str, Any], why: str) -> None:
     with pytest.raises(UsageError, match=why):
-        system().check(3, settings)
+        settings_of(system, 3, settings)
 
 
 @pytest.mark.parametrize(("kind", "allowed_s"), [("register", 15), ("lock", 60)])

@@ -18,7 +18,6 @@ from bench.errors import HarnessError, UsageError
 from bench.faults.notation import parse_fault
 from bench.network.latency import Constant
 from bench.network.spec import Network
-from bench.systems import description_of
 from bench.systems.declared import (
     Bound,
     Capabilities,
@@ -35,15 +34,13 @@ from bench.systems.declared import (
     Rule,
     Settings,
     Unsure,
-    adapter_of,
 )
 from bench.systems.declared.description import Surroundings
-from bench.systems.declared.wrapped import Wrapped, described
 from bench.systems.driver.family import family_of
 from bench.systems.driver.launching import run_system
 from bench.systems.driver.run import SystemRun
 from bench.systems.redis.program import REDIS
-from bench.systems.registry import OURS
+from bench.systems.registry import description_of
 from bench.trial import Trial
 from bench.trial.params import build_configs
 from bench.workload.spec import Workload
@@ -141,17 +138,6 @@ def test_mistakes_in_a_declaration_or_a_trial_are_named() -> None:
     circle = replace(SHARDED, roles=lambda *_: [Role("a", Idle(), after=("b",)), Role("b", Idle(), after=("a",))])
     with pytest.raises(HarnessError, match="the roles a, b of sharded-sleep wait for each other"):
         asyncio.run(circle.start(Settings(), 2, Surroundings()))
-
-
-def test_only_a_changed_adapter_of_a_declared_system_is_wrapped() -> None:
-    class Mine(OURS["etcd"]):  # type: ignore[misc]
-        name = "mine"
-
-    assert isinstance(description_of("etcd"), Declared)
-    assert described(adapter_of(SHARDED)()) is SHARDED
-    mine = described(Mine())
-    assert isinstance(mine, Wrapped) and mine.name == "mine"
-    assert mine.capabilities.member_links and mine.settings().election_timeout_s == 1
 
 
 @pytest.mark.parametrize(

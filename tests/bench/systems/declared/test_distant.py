@@ -7,30 +7,19 @@ from typing import Any
 
 import pytest
 
-from bench.systems import description_of
 from bench.systems.declared.description import Surroundings
 from bench.systems.declared.roles import Member, Secrets
-from bench.systems.declared.wrapped import described
 from bench.systems.driver.between import Between
 from bench.systems.driver.generators import why_one
 from bench.systems.processes.servers import Servers
-from bench.systems.syncobj.system import PySyncObj
+from bench.systems.registry import description_of
 from bench.trial import Trial
 
 
 @pytest.mark.parametrize("name", ["etcd", "postgres", "redis"])
-def test_neither_a_cluster_nor_delayed_clients_limit_the_generators(name: str) -> None:
+def test_delayed_clients_do_not_limit_the_generators(name: str) -> None:
     trial, delayed = Trial(protocol=name, runtime="ray", generators=2), Between(members=False, clients=True)
-    assert why_one(trial, description_of(name), delayed, far=True) == ""
-
-
-def test_an_adapter_whose_generators_get_only_ports_keeps_one_for_delayed_clients() -> None:
-    class Older(PySyncObj):
-        def for_generator(self, settings: Any, ports: Any) -> Any:
-            raise NotImplementedError
-
-    trial, delayed = Trial(protocol="pysyncobj", runtime="ray", generators=2), Between(members=False, clients=True)
-    assert "delays and cuts" in why_one(trial, described(Older()), delayed, far=False)
+    assert why_one(trial, description_of(name), delayed) == ""
 
 
 def test_a_generator_gets_the_address_and_the_credentials_but_not_the_signing_key() -> None:

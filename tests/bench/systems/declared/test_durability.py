@@ -11,10 +11,10 @@ import pytest
 
 from bench.history import OK, History, HistoryBuilder
 from bench.history.history import INFO, NIL, NOTHING, READ, WRITE
-from bench.systems import description_of
 from bench.systems.declared import durability
 from bench.systems.declared.description import Surroundings
 from bench.systems.patroni.system import DECLARED, PatroniSettings
+from bench.systems.registry import description_of
 
 HEALED = 100
 STRICT: dict[str, Any] = {"synchronous_mode": "on", "synchronous_mode_strict": True}

@@ -13,6 +13,7 @@ from bench.faults.notation import parse_fault
 from bench.network.latency import Constant
 from bench.network.spec import Network
 from bench.runtime.ray.workers.shipping import Place
+from bench.systems.declared import Capabilities
 from bench.systems.driver.ahead import ELSEWHERE, planned
 from bench.systems.driver.family import family_of
 from bench.systems.driver.launching import run_system
@@ -22,19 +23,13 @@ from bench.trial import Trial
 from bench.trial.params import build_configs
 from bench.workload.spec import Workload
 
-from .test_run import Memory
+from .memory import MS, InMemory
 
-MS = 1_000_000
-
-
-class Far(Memory):
-    """Can be on several machines, and parted on one."""
-
-    machines: Any = None
-    links: Any = None
+FAR = InMemory(capabilities=Capabilities(machines=True, member_links=True))
+"""It can be on several machines, and parted on one."""
 
 
-def run(system: Memory, **fields: Any) -> None:
+def run(system: InMemory, **fields: Any) -> None:
     trial = Trial(protocol="memory", runtime="ray", workload=Workload(clients=2, keys=2), **fields)
     family = family_of(system)
     run_system(trial, system, family, build_configs(family, {}, 3)[0], machines=ELSEWHERE)
@@ -42,16 +37,16 @@ def run(system: Memory, **fields: Any) -> None:
 
 def test_whoever_has_no_lock_on_the_door_stays_on_one_machine() -> None:
     with pytest.raises(UsageError, match="memory runs on one machine only, because it has neither passwords"):
-        run(Memory())
+        run(InMemory())
 
 
 def test_links_between_machines_are_left_alone() -> None:
     with pytest.raises(UsageError, match="nothing can be put between members on several machines"):
-        run(Far(), network=Network(latency=Constant(MS)))
+        run(FAR, network=Network(latency=Constant(MS)))
     with pytest.raises(UsageError, match="can be given crashes and pauses, not partition isolate n1 at 1s for 1s"):
-        run(Far(), faults=(parse_fault("isolate n1 at 1s for 1s"),))
-    with pytest.raises(UsageError, match="can be given crashes and pauses, rolling restarts, not "):
-        run(Far(), faults=(parse_fault("clock-jump n1 at 1s by 1s"),))
+        run(FAR, faults=(parse_fault("isolate n1 at 1s for 1s"),))
+    with pytest.raises(UsageError, match="can be given crashes and pauses, rolling restarts, slow disks, not "):
+        run(FAR, faults=(parse_fault("clock-jump n1 at 1s by 1s"),))
 
 
 def test_an_embedded_ray_is_this_machine() -> None:

@@ -11,7 +11,6 @@ from bench.bundle import programs
 from bench.bundle.contents import Bundle
 from bench.errors import UsageError
 from bench.execution.worker import ENTRY, bundle_of
-from bench.systems.declared import adapter_of
 from bench.systems.registry import OURS
 from bench.trial import Trial
 
@@ -20,7 +19,7 @@ from .store import SERVER, STORE, Given, run
 
 @pytest.fixture(autouse=True)
 def registered(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setitem(OURS, STORE.name, adapter_of(STORE))
+    monkeypatch.setitem(OURS, STORE.name, STORE)
 
 
 def built(folder: Path, **builds: str) -> Bundle:

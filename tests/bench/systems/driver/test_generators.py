@@ -19,9 +19,9 @@ from bench.history.storage import UNFINISHED, read_history
 from bench.network.latency import Constant
 from bench.network.spec import Network
 from bench.run import run_trial
-from bench.systems import description_of
 from bench.systems.driver.nodes import Connection
 from bench.systems.redis.system import RedisClient
+from bench.systems.registry import description_of
 from bench.trial import Trial
 from bench.workload.spec import Workload
 

@@ -20,11 +20,10 @@ from bench.provenance import ROOT
 from bench.run import run_trial
 from bench.runtime.ray.machine.bootstrap import DISK
 from bench.sweep import Sweep
-from bench.systems import description_of
 from bench.systems.driver.between import check_fault, common_faults
 from bench.systems.driver.power import needs_disks, powerless
 from bench.systems.processes import disks, namespaces
-from bench.systems.registry import OURS
+from bench.systems.registry import OURS, description_of
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
 from bench.workload.spec import Workload

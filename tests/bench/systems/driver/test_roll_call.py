@@ -5,9 +5,9 @@ from typing import Any
 import pytest
 
 from bench import run_trial
-from bench.systems import system_named
 from bench.systems.declared import Router
 from bench.systems.driver.roll_call import RollCall
+from bench.systems.registry import description_of
 
 
 @pytest.mark.slow
@@ -15,7 +15,7 @@ from bench.systems.driver.roll_call import RollCall
 @pytest.mark.external
 @pytest.mark.parametrize("name", ["etcd", "pysyncobj"])
 def test_a_restarted_member_is_asked_again(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    if missing := system_named(name).missing():
+    if missing := description_of(name).missing():
         pytest.skip(missing)
     routers: list[Router[Any]] = []
     compared: list[dict[str, str]] = []

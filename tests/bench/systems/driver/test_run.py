@@ -1,110 +1,27 @@
-"""Trials of real systems, on an adapter whose server is a dictionary in this process."""
+"""Trials of real systems, on a system whose server is a dictionary in this process."""
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Mapping
 from pathlib import Path
-from typing import Any, ClassVar
+from typing import Any
 
 import pytest
 
-from bench.assessment.assess import assess
 from bench.errors import UsageError
 from bench.faults.notation import parse_fault
 from bench.faults.spec import Nemesis
 from bench.network.latency import Constant
 from bench.network.spec import Network
 from bench.sweep import Options, Sweep
-from bench.systems.driver.family import family_of
-from bench.systems.driver.launching import run_system
-from bench.systems.interface import Unsure
+from bench.systems.interface import Refused, Unsure
 from bench.systems.registry import OURS
-from bench.trial import Result, Trial
-from bench.trial.params import build_configs
+from bench.trial import Trial
 from bench.tune import Choice, Objective, Study, TuneOptions, tune
 from bench.workload.spec import Workload
+from protocols.requests import Cas
 
-MS = 1_000_000
-
-
-class Memory:
-    """System, group and client at once. ``forgets``: a restarted server has lost its data."""
-
-    name = "memory"
-    about = "a dictionary"
-    promises = "cas-register"
-    does_more = "nothing"
-    defaults: ClassVar[Mapping[str, float]] = {"request_timeout_s": 0.02}
-    members = ("n1", "n2", "n3")
-
-    def __init__(self, *, forgets: bool = False) -> None:
-        self.forgets = forgets
-        self.data: dict[str, int] = {}
-        self.down = False
-        self.closed = False
-
-    def missing(self) -> str | None:
-        return None
-
-    def version(self) -> str:
-        return "1.0"
-
-    async def start(self, nodes: int, settings: Mapping[str, float]) -> Memory:
-        assert settings.keys() <= self.defaults.keys()
-        assert all(value != self.defaults[name] for name, value in settings.items()), "what is as usual is not said"
-        return self
-
-    async def client(self, number: int) -> Memory:
-        return self
-
-    async def leader(self) -> str | None:
-        return None if self.down else "n2"
-
-    def kill(self, member: str) -> None:
-        assert member == "n2"
-        self.down = True
-
-    async def restart(self, member: str) -> None:
-        self.down = False
-        if self.forgets:
-            self.data = {}
-
-    def cpu_s(self) -> dict[str, float]:
-        return dict.fromkeys(self.members, 0.0)
-
-    async def _turn(self) -> None:
-        await asyncio.sleep(0.001)
-        if self.down:
-            await asyncio.sleep(0.02)
-            raise Unsure("no answer")
-
-    async def read(self, key: str) -> int | None:
-        await self._turn()
-        return self.data.get(key)
-
-    async def write(self, key: str, value: int) -> None:
-        await self._turn()
-        self.data[key] = value
-
-    async def cas(self, key: str, expected: int, value: int) -> bool:
-        await self._turn()
-        if self.data.get(key) != expected:
-            return False
-        self.data[key] = value
-        return True
-
-    async def close(self) -> None:
-        self.closed = True
-
-
-def run(system: Any, **fields: Any) -> Result:
-    load = fields.pop("workload", Workload(clients=4, keys=2))
-    trial = Trial(
-        protocol="memory", runtime="ray", duration=500 * MS, liveness=2000 * MS, workload=load, **fields
-    )  # fmt: skip
-    family = family_of(system)
-    return assess(trial, run_system(trial, system, family, build_configs(family, {}, 3)[0]), family, {})
+from .memory import MS, InMemory, Memory, MemorySettings, run
 
 
 @pytest.mark.parametrize("rate", [None, 400.0])
@@ -128,17 +45,11 @@ def test_lost_data_are_found() -> None:
     assert result.checks["linearizable"] == "invalid"
 
 
-class Careless(Memory):
-    """Its settings say that it may lose data."""
-
-    def kinds(self, settings: Any) -> Mapping[str, tuple[str, ...]]:
-        return {"register": ("read-consistency",)}
-
-
 def test_what_a_setting_does_not_promise_is_measured_and_no_violation() -> None:
     crash = parse_fault("crash leader at 200ms for 20ms")
     load = Workload(clients=4, keys=60, mix=(("read", 0.5), ("write", 0.5)))
-    result = run(Careless(forgets=True), workload=load, faults=(crash,))
+    careless = InMemory(members=Memory(forgets=True), kinds=lambda settings: {"register": ("read-consistency",)})
+    result = run(careless, workload=load, faults=(crash,))
     assert result.checks == {"read-consistency": "valid", "liveness": "valid"}
     assert result.measured == {"cas-register": "invalid"}
     assert result.verdict == "valid"
@@ -168,7 +79,7 @@ class Nervous(Memory):
         self.term += 1
         return self.term
 
-    async def leader(self) -> str:
+    async def leader(self, shard: str = "") -> str:
         return self.members[self.term % 3]
 
 
@@ -187,7 +98,7 @@ def test_who_leads_is_noted() -> None:
     class Waking(Memory):
         looks = 0
 
-        async def leader(self) -> str:
+        async def leader(self, shard: str = "") -> str:
             self.looks += 1
             return "n1" if self.looks < 2 else "n2"
 
@@ -195,7 +106,7 @@ def test_who_leads_is_noted() -> None:
 
 
 def test_a_study_tunes_it(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setitem(OURS, "memory", Memory)  # type: ignore[arg-type]
+    monkeypatch.setitem(OURS, "memory", InMemory())  # type: ignore[misc]
 
     def trial(request_timeout_s: float) -> Trial:
         return Trial(protocol="memory", params={"request_timeout_s": request_timeout_s}, duration=50 * MS)
@@ -217,7 +128,7 @@ def test_a_sweep_over_it_needs_no_ray(tmp_path: Path, monkeypatch: pytest.Monkey
     def started(*arguments: Any) -> None:
         raise AssertionError("Ray was started")
 
-    monkeypatch.setitem(OURS, "memory", Memory)  # type: ignore[arg-type]
+    monkeypatch.setitem(OURS, "memory", InMemory())  # type: ignore[misc]
     monkeypatch.setattr("bench.runtime.ray.driver.session.RaySession", started)
 
     def trial(clients: int) -> Trial:
@@ -228,24 +139,58 @@ def test_a_sweep_over_it_needs_no_ray(tmp_path: Path, monkeypatch: pytest.Monkey
     assert [row.result.verdict for row in found.rows] == ["valid"] * 4
 
 
-@pytest.mark.parametrize(("params", "told"), [({}, {"request_timeout_s": 0.01}), ({"request_timeout_s": 0.02}, {})])
-def test_a_timeout_that_is_given_stays_even_if_it_is_the_default(params: dict[str, Any], told: dict[str, Any]) -> None:
-    started = []
-
-    class Telling(Memory):
-        async def start(self, nodes: int, settings: Mapping[str, float]) -> Memory:
-            started.append(dict(settings))
-            return self
-
-    system = Telling()
-    family = family_of(system)
-    trial = Trial(protocol="memory", runtime="ray", duration=50 * MS, params=params)
-    run_system(trial, system, family, build_configs(family, params, 3)[0])
-    assert started == [told]
+@pytest.mark.parametrize(("params", "timeout_s"), [({}, 0.01), ({"request_timeout_s": 0.02}, 0.02)])
+def test_a_timeout_that_is_given_stays_even_if_it_is_the_default(params: dict[str, Any], timeout_s: float) -> None:
+    system = Memory()
+    run(system, duration=50 * MS, params=params)
+    assert system.settings.request_timeout_s == timeout_s
 
 
 @pytest.mark.parametrize("single_threaded", [False, True])
 def test_a_result_says_whether_the_server_can_use_several_cores(single_threaded: bool) -> None:
-    system: Any = Memory()
-    system.single_threaded = single_threaded
-    assert run(system).bias.multithreaded is not single_threaded
+    bias = run(InMemory(single_threaded=single_threaded)).bias
+    assert bias is not None and bias.multithreaded is not single_threaded
+
+
+class Busy(Memory):
+    """Every third compare-and-set is refused without a look at its key."""
+
+    asked = 0
+
+    async def ask(self, request: Any) -> bytes | None:
+        self.asked += isinstance(request, Cas)
+        if isinstance(request, Cas) and self.asked % 3 == 0:
+            raise Refused("busy")
+        return await super().ask(request)
+
+
+def test_a_compare_and_set_that_was_refused_is_not_taken_for_one_that_saw_another_value() -> None:
+    result = run(Busy(), workload=Workload(clients=4, keys=1, mix=(("read", 0.4), ("write", 0.2), ("cas", 0.4))))
+    assert result.operations.fail > 5
+    assert result.checks["linearizable"] == "valid"
+
+
+class Swallowing(Memory):
+    """Its leader dies with a request of every client, which nobody will ever answer."""
+
+    swallows = 0
+
+    def kill(self, member: str) -> None:
+        self.swallows = 4
+
+    async def ask(self, request: Any) -> bytes | None:
+        if self.swallows:
+            self.swallows -= 1
+            await asyncio.sleep(self.settings.request_timeout_s)
+            raise Unsure("no answer")
+        return await super().ask(request)
+
+
+class Patient(MemorySettings, frozen=True, kw_only=True):
+    request_timeout_s: float = 1.0
+
+
+def test_a_system_that_serves_again_is_seen_to_also_in_a_short_run() -> None:
+    load, crash = Workload(clients=4, keys=4, mix=(("write", 1.0),)), parse_fault("crash leader at 100ms")
+    result = run(InMemory(members=Swallowing(), settings=Patient), workload=load, faults=(crash,))
+    assert result.figures["system.back_s"] < 0.3, "its clients have given up what is lost"

@@ -16,9 +16,9 @@ from bench.errors import UsageError
 from bench.history.storage import read_history
 from bench.provenance import ROOT
 from bench.results.single_runs import judge_partial
-from bench.systems import system_named
+from bench.systems.registry import description_of
 
-MISSING = system_named("redis").missing()
+MISSING = description_of("redis").missing()
 pytestmark = [
     pytest.mark.live,
     pytest.mark.external,

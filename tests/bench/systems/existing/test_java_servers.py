@@ -17,13 +17,13 @@ import pytest
 
 import bench
 from bench.errors import UsageError
-from bench.systems import description_of
 from bench.systems.declared import Unsure
 from bench.systems.existing.address import Endpoint, parse
 from bench.systems.existing.attached import Attached
 from bench.systems.existing.credentials import credentials_of
 from bench.systems.kafka.existing import ExistingKafka
 from bench.systems.processes.certificates import Authority
+from bench.systems.registry import description_of
 from protocols.requests.log import Consume, Produce, Transact
 
 from .java_servers import WITHIN_S, OwnCassandra, OwnKafka, OwnKafkaController

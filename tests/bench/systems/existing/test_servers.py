@@ -18,13 +18,13 @@ import pytest
 import bench
 from bench.errors import UsageError
 from bench.provenance import ROOT
-from bench.systems import description_of
-from bench.systems.etcd.system import Etcd
 from bench.systems.existing.address import parse
 from bench.systems.existing.credentials import credentials_of
 from bench.systems.postgres.existing import ExistingPostgres
 from bench.systems.postgres.system import PostgresSettings
 from bench.systems.processes.certificates import Authority
+from bench.systems.registry import description_of
+from tests.bench.systems.clusters import started
 
 from .servers import HOST, PASSWORD, Own, OwnEtcd, OwnPostgres, OwnRedis, free_port, until
 
@@ -334,7 +334,7 @@ def test_deadlocks_between_our_own_transfers_are_not_left_to_the_server() -> Non
 @needs("etcd")
 def test_several_endpoints_of_etcd_under_a_nemesis_and_only_of_one_cluster() -> None:
     with asyncio.Runner() as runner:
-        cluster = runner.run(Etcd().start(3, {}))
+        cluster = runner.run(started("etcd", 3, {}))
         try:
             urls = [f"http://{each.address}:{each.port}" for each in cluster.member.values()]
             result = bench.run_trial("etcd", connect=",".join(urls), duration=3, nemesis="general").result

@@ -9,7 +9,7 @@ import pytest
 from bench.errors import UsageError
 from bench.faults.notation import parse_fault
 from bench.run import prepare, run_trial
-from bench.systems import system_named
+from bench.systems.registry import description_of
 from bench.trial import Trial
 from bench.workload.log import KIND
 from bench.workload.spec import Workload
@@ -28,7 +28,7 @@ def test_a_server_on_the_path_comes_first(tmp_path: Path, monkeypatch: pytest.Mo
     (tmp_path / "tansu").write_text("#!/bin/sh\necho tansu 9.9\n")
     (tmp_path / "tansu").chmod(0o755)
     monkeypatch.setenv("PATH", str(tmp_path))
-    assert system_named("tansu").version() == "9.9"
+    assert description_of("tansu").version() == "9.9"
 
 
 @pytest.mark.long
@@ -46,7 +46,7 @@ def test_a_server_on_the_path_comes_first(tmp_path: Path, monkeypatch: pytest.Mo
     ],
 )
 def test_the_verdict(name: str, mix: str, clients: int, faults: tuple[str, ...], anomalies: set[str]) -> None:
-    if missing := system_named(name).missing():
+    if missing := description_of(name).missing():
         pytest.skip(missing)
     trial = Trial(
         protocol=name, runtime="ray", nodes=1, duration=(4 if faults else 3) * SECOND, liveness=30 * SECOND,

@@ -9,16 +9,19 @@ from typing import Any
 
 import psutil
 import pytest
+from msgspec.structs import asdict
 
 from bench.errors import HarnessError, UsageError
 from bench.faults.notation import parse_fault
 from bench.history import OK
 from bench.history.readers.columns import operations_of
 from bench.run import run_trial
-from bench.systems import Refused, system_named
+from bench.systems.declared.settings import LockSettings
 from bench.systems.driver.between import check_fault
+from bench.systems.interface import Refused
 from bench.systems.locks.guarded import Guarded
-from bench.systems.locks.holders import LOCK_DEFAULTS, Holder, Library, lacking
+from bench.systems.locks.holders import Holder, Library, lacking
+from bench.systems.registry import description_of
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
 from bench.trial.sessions import SLOW_LOG, scripted
@@ -26,6 +29,7 @@ from bench.units import nanoseconds
 from bench.workload.lock import lost
 from bench.workload.script import parse_call
 from bench.workload.spec import Workload
+from tests.bench.systems.clusters import settings_of
 
 PACKAGES = {"redis": "redis", "zookeeper": "kazoo"}
 TWO = ("c1 update k0 1 at 0s", "c2 update k0 2 at 500ms")
@@ -39,7 +43,7 @@ def run(
     system: str, nodes: int, duration_s: float, faults: Sequence[str], script: Sequence[str] = TWO, **params: Any
 ) -> tuple[Result, RunRecord]:
     """A client for each line of the script; without one, five in a closed loop."""
-    if reason := system_named(system).missing() or (system in PACKAGES and lacking(PACKAGES[system])):
+    if reason := description_of(system).missing() or (system in PACKAGES and lacking(PACKAGES[system])):
         pytest.skip(reason)
     trial = Trial(
         protocol=system,
@@ -72,13 +76,13 @@ def test_a_read_raises_the_fence() -> None:
 
 def test_what_cannot_be_is_refused() -> None:
     with pytest.raises(UsageError, match=r"lock_ttl_s 0\.5 of etcd is out of range: whole seconds"):
-        system_named("etcd").check(3, {"lock_ttl_s": 0.5})
+        settings_of("etcd", 3, {"lock_ttl_s": 0.5})
     with pytest.raises(UsageError, match="has no registers"):
         run_trial(Trial(protocol="redis-redlock", runtime="ray", workload=Workload(mix=(("read", 1.0),))))
     for system, target, why in (("redis", "c1", "clock of c1 cannot jump"), ("etcd", "n1", "not clock-jump")):
         with pytest.raises(UsageError, match=why):
             fault = parse_fault(f"clock-jump {target} by 1s at 1s")
-            check_fault(fault, system_named(system), ["n1"], ["c1"], far=False)
+            check_fault(fault, description_of(system), ["n1"], ["c1"], far=False)
 
 
 @pytest.mark.parametrize(
@@ -91,7 +95,7 @@ def test_what_cannot_be_is_refused() -> None:
 def test_a_client_that_cannot_start_says_why(library: Library, error: type[Exception], why: str) -> None:
     group: Any = SimpleNamespace(front=None, servers=SimpleNamespace(address=lambda member: "127.0.0.1"))
     with pytest.raises(error, match=why):
-        asyncio.run(Holder(group, 0, Guarded(fence=False), LOCK_DEFAULTS).start(library, {"n1": 0}))
+        asyncio.run(Holder(group, 0, Guarded(fence=False), asdict(LockSettings())).start(library, {"n1": 0}))
 
 
 @real

@@ -10,9 +10,9 @@ import pytest
 from bench.errors import UsageError
 from bench.faults.notation import parse_fault
 from bench.run import prepare, run_trial
-from bench.systems import description_of
 from bench.systems.declared.description import Surroundings
 from bench.systems.mongodb.program import ERRORS, ROUTED_ERRORS, CommandError, checked
+from bench.systems.registry import description_of
 from bench.trial import Result, Trial
 from bench.workload.spec import Workload
 from protocols.requests import Cas, Read, Write

@@ -14,9 +14,9 @@ from bench.faults.notation import parse_fault
 from bench.metrics.recovery import silencings
 from bench.run import prepare, run_trial
 from bench.subject import subject_of
-from bench.systems import description_of
 from bench.systems.declared import cluster
 from bench.systems.driver.between import check_fault
+from bench.systems.registry import description_of
 from bench.trial import Result
 from bench.trial.record import RunRecord
 

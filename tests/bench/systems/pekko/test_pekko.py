@@ -13,13 +13,13 @@ from bench import make_trial
 from bench.errors import UsageError
 from bench.run import run_trial
 from bench.runtime.opinions import DEEMED_DOWN
-from bench.systems import description_of
 from bench.systems.declared import Member, Role
 from bench.systems.driver.family import family_of
 from bench.systems.pekko.program import PEKKO, Lines
 from bench.systems.pekko.settings import PekkoSettings, options
 from bench.systems.processes import namespaces
 from bench.systems.processes.servers import Servers
+from bench.systems.registry import description_of
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
 from bench.trial.timing import timing_of

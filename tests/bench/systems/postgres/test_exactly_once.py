@@ -13,22 +13,23 @@ import pytest
 from bench.errors import UsageError
 from bench.faults.notation import parse_fault
 from bench.run import prepare, run_trial
-from bench.systems import system_named
 from bench.systems.declared.description import Surroundings
 from bench.systems.postgres.application import DATABASE_ROLE
 from bench.systems.postgres.outbox import DECLARED, EVENT, OutboxSettings
 from bench.systems.postgres.services.charges import HEADER
 from bench.systems.postgres.services.relay import MARK, READS
+from bench.systems.registry import description_of
 from bench.trial import Trial
 from bench.workload.spec import Workload
 from protocols.events import Applied
 from protocols.requests.effects import Submit
+from tests.bench.systems.clusters import started
 
 SECOND = 1_000_000_000
 RELAY, BROKER = "n2", "n4"
 ROLES = ("relay", "consumer", "database", "broker")
 ORDER = Submit("k1", "r1")
-MISSING = system_named("pgkeys").missing() or DECLARED.missing()
+MISSING = description_of("pgkeys").missing() or DECLARED.missing()
 CHARGING = "SELECT is_called FROM ledger_line_seq"
 """A sequence shows what an open transaction has done."""
 
@@ -41,8 +42,7 @@ def real(test: Any) -> Any:
 @asynccontextmanager
 async def running(name: str, **settings: Any) -> AsyncIterator[tuple[Any, Any, Any]]:
     """A group, a client, and a connection to the database."""
-    system: Any = system_named(name)
-    group = await system.start(system.nodes, {"request_timeout_s": 10.0} | settings)
+    group = await started(name, description_of(name).nodes, {"request_timeout_s": 10.0} | settings)
     client = await group.client(0)
     try:
         async with asyncio.timeout(90), group.session() as database:

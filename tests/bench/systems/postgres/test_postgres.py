@@ -13,22 +13,23 @@ from bench.network.latency import Constant
 from bench.run import run_trial
 from bench.runtime.ray.machine.alarm import Alarm
 from bench.systems.interface import Refused, Unsure
-from bench.systems.postgres.system import Postgres
 from bench.systems.proxy.links import Links
+from bench.systems.registry import description_of
 from bench.trial import Trial
 from bench.workload.loads import other_mixes
 from bench.workload.spec import Workload
 from protocols.requests import Balances, Cas, Order, Read, Supply, Transaction, Transfer, Write
 from protocols.requests.transactions import balances, lists
+from tests.bench.systems.clusters import started
 
 SECOND = 1_000_000_000
-MISSING = Postgres().missing()
+MISSING = description_of("postgres").missing()
 pytestmark = [pytest.mark.live, pytest.mark.external, pytest.mark.skipif(MISSING is not None, reason=str(MISSING))]
 OLD, NEW = b"old 8 by", b"new 8 by"
 
 
 async def _asked() -> None:
-    group = await Postgres().start(1, {"request_timeout_s": 20.0})
+    group = await started("postgres", 1, {"request_timeout_s": 20.0})
     try:
         client = await group.client(0)
         assert await client.ask(Read("k")) is None
@@ -63,9 +64,8 @@ def test_it_answers_as_a_state_machine_of_ours_would() -> None:
 
 async def _first(isolation: str) -> None:
     alarm = Alarm(asyncio.get_running_loop())
-    system = Postgres()
-    system.front = Links(alarm, Constant(5_000_000), 1)  # so far away that all look before one has written
-    group = await system.start(1, {"isolation": isolation, "request_timeout_s": 20.0})
+    front = Links(alarm, Constant(5_000_000), 1)  # so far away that all look before one has written
+    group = await started("postgres", 1, {"isolation": isolation, "request_timeout_s": 20.0}, front=front)
     try:
         clients = await asyncio.gather(*(group.client(number) for number in range(4)))
         values = [b"%08d" % number for number in range(4)]
@@ -78,7 +78,7 @@ async def _first(isolation: str) -> None:
             await client.close()
     finally:
         await group.close()
-        system.front.close()
+        front.close()
         alarm.close()
 
 

@@ -17,7 +17,7 @@ from typing import Any
 
 import pytest
 
-from bench.systems import system_named
+from bench.systems.registry import description_of
 from tests.bench.runtime.ray.machines import Machines, missing
 from tests.bench.runtime.ray.raylets import bare_environment
 
@@ -69,7 +69,7 @@ def result(machines: Machines, *words: str) -> dict[str, Any]:
 
 def present(name: str) -> pytest.MarkDecorator:
     """Skip where the system is not installed."""
-    reason = system_named(name).missing()
+    reason = description_of(name).missing()
     return pytest.mark.skipif(reason is not None, reason=str(reason))
 
 

@@ -240,9 +240,9 @@ def test_many_clients_have_a_way_each() -> None:
 def need(system: str, *faults: str, nodes: int = 3, far: bool = False, **fields: Any) -> Between:
     """Where a trial of a system has one."""
     trial = Trial(protocol=system, runtime="ray", nodes=nodes, workload=Workload(clients=2), **fields)
-    adapter = OURS[system]()
-    parsed = [check_fault(parse_fault(each), adapter, SERVERS[:nodes], CLIENTS, far=far) for each in faults]
-    return between(trial, parsed, adapter, ELSEWHERE if far else None)
+    declared = OURS[system]
+    parsed = [check_fault(parse_fault(each), declared, SERVERS[:nodes], CLIENTS, far=far) for each in faults]
+    return between(trial, parsed, declared, ELSEWHERE if far else None)
 
 
 NOWHERE, CLIENTS_ONLY, MEMBERS_ONLY, ALL = (
@@ -296,11 +296,10 @@ def test_packets_are_relayed_where_no_proxy_will_do_or_the_trial_asks_for_it() -
 
 
 def test_random_faults_reach_clients_where_all_links_can_be_cut() -> None:
-    known = {name: make() for name, make in OURS.items()}
     everything = ("crash", "pause", "partition", "slow-link", "lossy-link", "retry-storm")
-    assert common_faults([known["etcd"], known["zookeeper"], known["redis"], known["postgres"]]) == everything
-    assert common_faults([known["etcd"], known["pgoutbox"]]) == ("crash", "pause")
-    assert common_faults([known["etcd"], known["serf"]]) == (("crash", "pause") if namespaces.missing() else everything)
+    assert common_faults([OURS["etcd"], OURS["zookeeper"], OURS["redis"], OURS["postgres"]]) == everything
+    assert common_faults([OURS["etcd"], OURS["pgoutbox"]]) == ("crash", "pause")
+    assert common_faults([OURS["etcd"], OURS["serf"]]) == (("crash", "pause") if namespaces.missing() else everything)
 
 
 def test_links_have_the_troubles_that_ours_would_have() -> None:
@@ -329,7 +328,7 @@ def test_clients_are_patient_for_as_long_as_the_network_takes() -> None:
 
 def present(name: str) -> pytest.MarkDecorator:
     """Skip where the system is not installed."""
-    reason = OURS[name]().missing()
+    reason = OURS[name].missing()
     return pytest.mark.skipif(reason is not None, reason=str(reason))
 
 

@@ -26,13 +26,13 @@ from bench.network.latency import Constant, Uniform
 from bench.run import run_trial
 from bench.runtime.ray.links.codec import ACCEPTED, Hello, hello_frame
 from bench.runtime.ray.orders import LinkTrouble
-from bench.systems import description_of
 from bench.systems.processes import namespaces
 from bench.systems.processes.enclosure import Enclosure, Say
 from bench.systems.processes.keepers import Call
 from bench.systems.processes.namespaces import MTU
 from bench.systems.proxy.packets import CLIENTS
 from bench.systems.proxy.peers import BEAT
+from bench.systems.registry import description_of
 from bench.trial import Trial
 
 from .private import ADDRESSES, PORT, SMALL_BUFFERS, TOKEN, WAIT_S, PrivateNetwork, private_network

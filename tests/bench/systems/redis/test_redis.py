@@ -10,21 +10,22 @@ from bench.errors import UsageError
 from bench.faults.spec import Crash, Pause
 from bench.run import prepare, run_trial
 from bench.systems.interface import Unsure
-from bench.systems.redis.system import Redis
+from bench.systems.registry import description_of
 from bench.trial import Result, Trial
 from bench.workload.loads import other_mixes
 from bench.workload.script import parse_call
 from bench.workload.spec import Workload
 from protocols.requests import Balances, Cas, Dequeue, Enqueue, Read, Transaction, Transfer, Write
 from protocols.requests.transactions import balances, lists
+from tests.bench.systems.clusters import started
 
 MS = 1_000_000
-MISSING = Redis().missing()
+MISSING = description_of("redis").missing()
 pytestmark = [pytest.mark.live, pytest.mark.external, pytest.mark.skipif(MISSING is not None, reason=str(MISSING))]
 
 
 async def _asked() -> None:
-    group = await Redis().start(1, {"persistence": "none", "request_timeout_s": 1.0})
+    group = await started("redis", 1, {"persistence": "none", "request_timeout_s": 1.0})
     try:
         client = await group.client(0)
         old, new = b"\r\n$-1\r\n\0", b"8 bytes."
@@ -138,7 +139,7 @@ def test_who_stands_still_writes_after_its_hold_unless_the_resource_checks_token
 
 
 async def _retried() -> None:
-    group = await Redis().start(1, {"persistence": "none", "lock_ttl_s": 60.0})
+    group = await started("redis", 1, {"persistence": "none", "lock_ttl_s": 60.0})
     try:
         client = await group.client(0)
         token, lasts = await client._take("k0", "c1/a")

@@ -13,10 +13,10 @@ from bench.history import HistoryBuilder
 from bench.network.spec import Network
 from bench.run import run_trial
 from bench.runtime.opinions import DEEMED_DOWN, calm
-from bench.systems import system_named
 from bench.systems.driver.beliefs import all_trusted
 from bench.systems.interface import Refused
 from bench.systems.processes import namespaces
+from bench.systems.registry import description_of
 from bench.systems.serf.system import belief
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
@@ -99,7 +99,7 @@ def test_suspicions_are_justified_under_a_cut() -> None:
 @pytest.mark.long
 @pytest.mark.live
 @pytest.mark.external
-@pytest.mark.skipif(system_named("serf").missing() is not None, reason=str(system_named("serf").missing()))
+@pytest.mark.skipif(description_of("serf").missing() is not None, reason=str(description_of("serf").missing()))
 def test_a_dead_agent_is_found_out_by_all() -> None:
     trial = Trial(
         protocol="serf",
@@ -118,7 +118,7 @@ def test_a_dead_agent_is_found_out_by_all() -> None:
 
 def parted(duration_s: int, *faults: str, **fields: Any) -> tuple[Result, RunRecord]:
     """A trial of four agents in network namespaces."""
-    if reason := system_named("serf").missing() or namespaces.missing():
+    if reason := description_of("serf").missing() or namespaces.missing():
         pytest.skip(reason)
     trial = Trial(
         protocol="serf",

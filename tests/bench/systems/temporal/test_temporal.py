@@ -11,15 +11,17 @@ import pytest
 from bench.errors import UsageError
 from bench.faults.notation import parse_fault
 from bench.run import prepare, run_trial
-from bench.systems import Refused
-from bench.systems.temporal.system import Temporal, balanced
+from bench.systems.interface import Refused
+from bench.systems.registry import description_of
+from bench.systems.temporal.system import balanced
 from bench.systems.temporal.workflows.ledger import Ledger
 from bench.trial import Trial
 from bench.workload.spec import Workload
 from protocols.requests import Order
+from tests.bench.systems.clusters import started
 
 SECOND = 1_000_000_000
-MISSING = Temporal().missing()
+MISSING = description_of("temporal").missing()
 PAUSES = tuple(f"pause n{2 + number % 2} at {3 + 5 * number}s for 3s" for number in range(5))
 """Longer than a step may take: another worker does it, and then the first one goes on."""
 KILLS = ("crash n3 at 17s for 1s", "crash n1 at 21s for 500ms", "crash n2 at 26s for 1s")
@@ -85,7 +87,7 @@ def test_nothing_is_done_twice_or_forgotten_as_long_as_steps_have_keys(
 
 
 async def _started_alone() -> None:
-    group = await Temporal().start(2, {"request_timeout_s": 30.0})
+    group = await started("temporal", 2, {"request_timeout_s": 30.0})
     try:
         group.kill("n1")
         client = await group.client(0)

@@ -13,15 +13,17 @@ from bench.faults.notation import parse_fault
 from bench.run import prepare, run_trial
 from bench.systems.interface import Refused
 from bench.systems.programs.brokers import ACTIVEMQ
-from bench.systems.xa.system import Xa, XaCluster, _session, in_doubt, receipts
+from bench.systems.registry import description_of
+from bench.systems.xa.system import XaCluster, _session, in_doubt, receipts
 from bench.trial import Trial
 from bench.workload.loads import other_mixes
 from bench.workload.spec import Workload
 from protocols.requests import Balances, Cas, Read, Transaction, Transfer, Write
 from protocols.requests.transactions import balances, lists
+from tests.bench.systems.clusters import started
 
 SECOND = 1_000_000_000
-MISSING = Xa().missing()
+MISSING = description_of("xa").missing()
 needs = pytest.mark.skipif(MISSING is not None, reason=str(MISSING))
 OLD, NEW = b"old 8 by", b"new 8 by"
 
@@ -60,7 +62,7 @@ async def _left(group: XaCluster, name: str, sides: Sequence[str]) -> None:
 
 
 async def _scenario() -> None:
-    group = await Xa().start(3, {"request_timeout_s": 5.0})
+    group = await started("xa", 3, {"request_timeout_s": 5.0})
     assert isinstance(group, XaCluster)
     try:
         client = await group.client(0)

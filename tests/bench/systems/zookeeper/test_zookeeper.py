@@ -17,13 +17,15 @@ from bench.runtime.ray.machine.alarm import Alarm
 from bench.systems.declared.description import Surroundings
 from bench.systems.interface import Refused
 from bench.systems.proxy.links import Links
-from bench.systems.zookeeper.system import DECLARED, ZooKeeper, ZooKeeperClient, ZooKeeperSettings, greeting
+from bench.systems.registry import description_of
+from bench.systems.zookeeper.system import DECLARED, ZooKeeperClient, ZooKeeperSettings, greeting
 from bench.trial import Trial
 from bench.workload.spec import Workload
 from protocols.requests import Cas, Read, Write
+from tests.bench.systems.clusters import settings_of, started
 
 SECOND = 1_000_000_000
-MISSING = ZooKeeper().missing()
+MISSING = description_of("zookeeper").missing()
 present = pytest.mark.skipif(MISSING is not None, reason=str(MISSING))
 OLD, NEW = b"old 8 by", b"new 8 by"
 
@@ -34,9 +36,9 @@ def test_the_tick_follows_the_election_timeout() -> None:
     assert ZooKeeperSettings(election_timeout_s=1.0, syncLimit=10).tick_ms == 100
     assert ZooKeeperSettings(tickTime=500).tick_ms == 500
     with pytest.raises(UsageError, match="is syncLimit 5 ticks, which tickTime 500 does not fit"):
-        ZooKeeper().check(3, {"election_timeout_s": 1.0, "tickTime": 500})
+        settings_of("zookeeper", 3, {"election_timeout_s": 1.0, "tickTime": 500})
     with pytest.raises(UsageError, match="initLimit 0 is out of range: a number above 0"):
-        ZooKeeper().check(3, {"initLimit": 0})
+        settings_of("zookeeper", 3, {"initLimit": 0})
 
 
 def test_a_way_to_read_that_there_is_not_is_refused_before_anything_starts() -> None:
@@ -84,7 +86,7 @@ async def _asked(group: Any) -> None:
 
 
 async def _one_server() -> None:
-    group = await ZooKeeper().start(1, {"reads": "quorum"})
+    group = await started("zookeeper", 1, {"reads": "quorum"})
     try:
         assert await group.leader() == "n1"
         await _asked(group)
