@@ -38,7 +38,7 @@ __all__ = ["DEFAULT", "Options", "judge", "model_of", "shaped"]
 
 def judge(
     history: Read | Events,
-    model: str,
+    model: str | Model,
     budget_s: float = 20.0,
     options: Options | None = None,
     *,
@@ -111,7 +111,7 @@ def _judged_events(log: Read | Events, model: Model, budget_s: float, path: Path
 
 def _judged(history: Read, model: Model, budget_s: float, options: Options, path: Path | str) -> list[Verdict]:
     if not isinstance(history, History):
-        seen = shaped(history, model.name, path)
+        seen = shaped(history, model, path)
         if model.kind not in ("level", "session") or isinstance(history, Transactions) or not _single(history):
             return _run(seen, model, budget_s, options)
         if repeats(history) and _linear(history, budget_s / 4, options, path):  # far quicker than trying all ways
@@ -128,7 +128,7 @@ def _judged(history: Read, model: Model, budget_s: float, options: Options, path
     def check(view: History, left_s: float) -> Verdict:
         if model.kind == "level":
             return _judged(operations_of(view), model, left_s, options, path)[0]
-        return _run(shaped(view, model.name, path), model, left_s, options)[0]
+        return _run(shaped(view, model, path), model, left_s, options)[0]
 
     return [in_every_clock(check)(history, budget_s)]
 
@@ -175,7 +175,7 @@ def _without_doubt(
     return msgspec.structs.replace(verdict, verdict="unknown", reason=reason, satisfied=())
 
 
-def shaped(history: Read | Events, model: str, path: Path | str = "history") -> Read:
+def shaped(history: Read | Events, model: str | Model, path: Path | str = "history") -> Read:
     """The history as the checks of this model see it: the thing that the rows of their verdicts index.
 
     Raises:
@@ -204,18 +204,18 @@ def shaped(history: Read | Events, model: str, path: Path | str = "history") -> 
         return columns_of(history, None, nil_read_is_unknown=False, fail_is_unequal=True)
     if isinstance(history, Transactions):
         if chosen.takes == "operations":
-            raise UsageError(f"{path}: model {model} is about single operations, and these are transactions")
+            raise UsageError(f"{path}: model {chosen.name} is about single operations, and these are transactions")
         return history
     if chosen.kind in ("session", "level"):
         if history and all(are_micro_operations(each.argument) for each in history):
             return transactions_of(history, path)
         history = by_key(history)
-        refuse_misshapen(history, model, path, SESSIONS)
+        refuse_misshapen(history, chosen.name, path, SESSIONS)
         return history if chosen.kind == "session" else transactions_of_registers(happened(history)[0])
     if chosen.takes == "transactions":
         return transactions_of(history, path)
     history = chosen.prepare(history)
-    refuse_misshapen(history, model, path, chosen.functions)
+    refuse_misshapen(history, chosen.name, path, chosen.functions)
     return history
 
 

@@ -9,7 +9,7 @@ from typing import Any, Literal
 import msgspec
 
 from ..errors import UsageError, unknown_name
-from .table import MODELS, model_named
+from .table import MODELS, Model, model_named
 
 DEFAULT: Any = msgspec.UNSET
 """Chosen by the format the history was read from."""
@@ -106,19 +106,20 @@ def flag(name: str) -> str:
     return "--complete" if name == "closed" else f"--{name.replace('_', '-')}"
 
 
-def refuse_idle(names: Iterable[str], model: str, *, guessed: bool = False) -> None:
+def refuse_idle(names: Iterable[str], model: str | Model, *, guessed: bool = False) -> None:
     """Refuse options that say nothing to a model: who gave one would think that it was heeded.
 
     Args:
         names: of the options that were given, as in :class:`Options`.
-        model: its name.
+        model: or its name.
         guessed: whether the model was told by the history's content.
 
     Raises:
         UsageError: one says nothing.
     """
+    called = model if isinstance(model, str) else model.name
     for name in names:
         if name not in model_named(model).options:
             having = ", ".join(each.name for each in MODELS.values() if name in each.options)
-            which = f"{model}, which was detected for this history" if guessed else model
+            which = f"{called}, which was detected for this history" if guessed else called
             raise UsageError(f"{flag(name)} does not apply to model {which} (it does to {having})")

@@ -48,7 +48,7 @@ class Judged(NamedTuple):
 
 
 def judge_recorded(
-    recorded: Recorded, model: str | None, budget_s: float, options: Options, *, unit_given: bool = False
+    recorded: Recorded, model: str | Model | None, budget_s: float, options: Options, *, unit_given: bool = False
 ) -> Judged:
     """What a model says of a history that was read.
 
@@ -63,10 +63,10 @@ def judge_recorded(
         UsageError: the model cannot be detected, or the history or an option does not suit it.
     """
     path = recorded.path
-    name = model or model_of(recorded.history, path, test=recorded.test)
-    chosen = model_named(name)
-    name = chosen.name if name in chosen.aliases else name
-    refuse_idle(options.told(), name, guessed=model is None)
+    asked = model or model_of(recorded.history, path, test=recorded.test)
+    chosen = model_named(asked)
+    name = asked if isinstance(asked, str) and asked not in chosen.aliases else chosen.name
+    refuse_idle(options.told(), chosen, guessed=model is None)
     by_client = chosen.by_client or (chosen.kind == "session" and name not in _WITHOUT_SESSIONS)
     if by_client and not recorded.names_clients:
         raise UsageError(f"{path} does not say which client did what, and model {name} is about what each one saw")
@@ -82,10 +82,10 @@ def judge_recorded(
     if model is None and "level" in chosen.options and options.level is None and _is_level(recorded.level):
         options = replace(options, level=recorded.level)
         notes.append(f"the level is {recorded.level}, which the test asked for in jepsen.log; --level changes it")
-    verdicts = judge(recorded.history, name, budget_s, options, format=recorded.format, path=path)
+    verdicts = judge(recorded.history, chosen, budget_s, options, format=recorded.format, path=path)
     word = merge(each.verdict for each in verdicts)
     for reading in recorded.readings if word != "unknown" else ():
-        others = judge(reading.operations, name, budget_s, options, format=recorded.format, path=path)
+        others = judge(reading.operations, chosen, budget_s, options, format=recorded.format, path=path)
         if merge(each.verdict for each in others) != word:
             reason = f"the verdict depends on {reading.doubt}"
             verdicts = [Verdict(name=each.name, verdict="unknown", reason=reason) for each in verdicts]

@@ -8,15 +8,21 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
 from importlib import import_module
-from typing import Any, Final, Literal
+from typing import TYPE_CHECKING, Any, Final, Literal
+
+import msgspec
 
 from .. import plugins
 from ..errors import unknown_name
+from ..history.history import OK
 from ..history.operations import Operation
 from . import preparing, shapes, signs
 from .shapes import ANY, BALANCES, LIST, MICRO, NUMBER, NUMBER_OR_NIL, THING, Shapes
 from .signs import Sign, emits, only, steps
 from .verdict import Verdict
+
+if TYPE_CHECKING:
+    from .object.sequential import Model as SequentialModel
 
 Takes = Literal["operations", "transactions", "either", "events"]
 Kind = Literal["object", "session", "workload", "isolation", "level", "events", "plug-in", ""]
@@ -263,12 +269,29 @@ LINEARIZABLE = frozenset({"register", "cas-register"})
 """The models of registers that are linearizable."""
 
 
-def model_named(name: str) -> Model:
+def of_object(declared: SequentialModel) -> Model:
+    """The row for a user's own sequential object. Its name is marked, so that it is never taken for one of ours."""
+    from .object.models import check
+
+    def linearizable(history: Sequence[Operation], budget_s: float) -> Verdict:
+        # The step function may refuse any operation that was answered, also one that returns nothing.
+        answered = sum(each.outcome == OK for each in history)
+        return msgspec.structs.replace(check(history, declared, budget_s), examined=answered)
+
+    about = "linearizable: a user's own object"
+    return Model(f"{declared.name} (own)", about, "object", "operations", check=linearizable, keyed=declared.keyed)
+
+
+def model_named(name: str | Model) -> Model:
     """The model of that name. A colon may follow, with the properties asked of events, or a level of isolation.
+
+    A model stands for itself.
 
     Raises:
         UsageError: there is none.
     """
+    if isinstance(name, Model):
+        return name
     if name in MODELS:
         return MODELS[name]
     plain, _, asked = name.partition(":")

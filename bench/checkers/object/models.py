@@ -10,7 +10,7 @@ from collections.abc import Callable, Hashable, Sequence
 from time import monotonic, perf_counter
 from typing import Any
 
-from ...errors import unknown_name
+from ...errors import UsageError, unknown_name
 from ...history.operations import Operation
 from ..verdict import Verdict
 from .jit import StepFunction
@@ -51,7 +51,22 @@ def check(operations: Sequence[Operation], model: Model, budget_s: float = 20.0)
 
 
 def custom(step: StepFunction, initial: Hashable, *, name: str = "custom", keyed: bool = True) -> Model:
-    """A model of one's own: any pure step function."""
+    """A linearizable object of your own, for :func:`bench.check_history`.
+
+    Args:
+        step: a pure function of a state and an operation. It returns the next state, or None if the operation cannot
+            have ended as it did in that state. An operation has ``function``, ``argument``, ``result`` and
+            ``process``. If it was not answered, its result is ``bench.history.operations.MISSING``, and the search
+            tries it both as done and as not done. Operations that failed are left out.
+        initial: the state before all operations. States are hashable, and never None.
+        name: for messages.
+        keyed: whether each key is an object of its own.
+
+    Raises:
+        UsageError: the initial state is None or not hashable.
+    """
+    if initial is None or not isinstance(initial, Hashable):
+        raise UsageError(f"initial is {initial!r}: give a hashable state other than None, such as 0, () or frozenset()")
     return Model(name=name, initial=initial, step=step, keyed=keyed)
 
 

@@ -11,7 +11,7 @@ from pathlib import Path
 from ...checkers.harm import Harms
 from ...checkers.options import DEFAULT, Options
 from ...checkers.recorded import judge_recorded
-from ...checkers.table import model_named
+from ...checkers.table import Model, model_named
 from ...errors import EXIT_THRESHOLD, EXIT_UNKNOWN, EXIT_VALID, EXIT_VIOLATION, UsageError
 from ...history.readers import Recorded, folders, read
 from ...results import single_runs
@@ -25,7 +25,7 @@ class Request:
     ``with_harm``: a stored run is opened to count its harm even where a model is named.
     """
 
-    model: str | None
+    model: str | Model | None
     options: Options
     budget_s: float
     format: str | None = None
