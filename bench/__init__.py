@@ -1,11 +1,12 @@
-"""What measures: runtimes, network, faults, workloads, histories, checkers, sweeps and reports.
-
-In scripts and notebooks, see :mod:`bench.python`::
+"""The harness. Scripts and notebooks can do what the command line does::
 
     import bench
 
     run = bench.run_trial("raft", nodes=5, latency="2ms", fault="crash leader at 2s for 1s")
     print(run.result.verdict, run.result.unavailable_s)
+
+Options have the names and the forms of ``bench run``, with underscores. Times may also be numbers of seconds. Bad input
+raises :class:`bench.errors.UsageError`.
 """
 
 from __future__ import annotations

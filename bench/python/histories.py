@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from os import PathLike
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -59,6 +60,8 @@ def check_history(
     from ..checkers.verdict import Verdict
     from ..cli.check.histories import Request, check
 
+    if not isinstance(history, History | str | PathLike):
+        raise UsageError(f"history is a {type(history).__name__}: give a file, a run's folder, or run.operations")
     if not isinstance(model, str | Model):
         raise UsageError(f"model is {model!r}: give a name, or bench.checkers.object.models.custom(step, initial)")
     told = options_from(options)

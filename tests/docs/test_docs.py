@@ -12,6 +12,7 @@ from click.testing import CliRunner
 import bench
 from bench import reference
 from bench.cli import VERBS, main
+from bench.reference.listed import PAGES as LISTED
 from tests.docs.pages import ROOT, WRITTEN, blocks
 from tests.docs.running import commands, run_page
 
@@ -60,3 +61,19 @@ def test_the_reference_is_up_to_date() -> None:
     for page, text in reference.pages().items():
         written = (ROOT / reference.FOLDER / page).read_text()
         assert written == text, f"docstrings of {page} have changed: python -m bench.reference"
+
+
+def test_the_reference_lists_what_the_manual_imports_under_the_same_path() -> None:
+    sections = [each for page in LISTED.values() for each in page.modules.items()]
+    listed = {(path, name) for path, names in sections for name in names.split()}
+    imports = re.compile(r"^from ((?:bench|protocols)[\w.]*) import ([\w, ]+)$", re.MULTILINE)
+    imported = {
+        (path, name)
+        for page in WRITTEN
+        for block in blocks(page)
+        for path, names in imports.findall(block.text)
+        for name in names.split(", ")
+        if not name.isupper()  # constants have no docstring
+    }
+    assert ("bench.sweep", "Sweep") in imported
+    assert imported - listed == set()

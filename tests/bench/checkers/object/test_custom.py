@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pandas as pd
 import pytest
 
 import bench
@@ -48,8 +49,8 @@ def test_the_history_of_a_run_is_judged_by_the_step_function() -> None:
         return state if operation.result in (MISSING, *state) else None
 
     run = bench.run_trial("raft", rate=50, duration=1, keys=2, mix="read=0.5,write=0.5")
-    assert bench.check_history(run.history(), custom(register, (None,)))[0].verdict == "valid"
-    assert bench.check_history(run.history(), custom(register, (None,), keyed=False))[0].verdict == "invalid"
+    assert bench.check_history(run.operations, custom(register, (None,)))[0].verdict == "valid"
+    assert bench.check_history(run.operations, custom(register, (None,), keyed=False))[0].verdict == "invalid"
 
 
 def test_what_cannot_be_a_model_is_refused(tmp_path: Path) -> None:
@@ -57,5 +58,7 @@ def test_what_cannot_be_a_model_is_refused(tmp_path: Path) -> None:
         custom(semaphore, [])
     with pytest.raises(UsageError, match="custom"):
         bench.check_history(saved(tmp_path, ""), semaphore)
+    with pytest.raises(UsageError, match="DataFrame"):
+        bench.check_history(pd.DataFrame({"op": ["take"]}), custom(semaphore, 2))
     with pytest.raises(UsageError, match="--lease"):
         bench.check_history(saved(tmp_path, ""), custom(semaphore, 2), lease=3)

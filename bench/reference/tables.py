@@ -1,0 +1,141 @@
+"""The pages on questions, limits, metrics, models and files, which are written from their declarations."""
+
+from __future__ import annotations
+
+import importlib
+from collections.abc import Iterable, Iterator
+
+from .. import limits
+from .docstrings import markdown
+
+DEFINITIONS = {
+    "`etcd`": "checkers.object.revisions",
+    "`mutex`": "checkers.object.mutex",
+    "`kafka`": "checkers.object.kafka",
+    "Committed offsets of `kafka`": "checkers.object.committed",
+    "The levels `read-atomic` and `monotonic-atomic-view`": "checkers.transactions.atomic",
+    "Convergent counters and sets": "checkers.convergent",
+    "Counters": "checkers.convergent.counters",
+    "Final reads": "checkers.convergent.finals",
+    "`add-wins-set` and `two-phase-set`": "checkers.convergent.sets",
+    "`broadcast`": "checkers.logs.broadcast",
+    "`virtual-synchrony`": "checkers.logs.membership",
+    "`atomic-commitment`": "checkers.logs.commitment",
+    "How harm is counted": "checkers.harm",
+}
+"""Heading -> the module of :mod:`bench` whose docstring defines that model or measure."""
+HISTORY_FILES = {
+    "Order of events": "history.readers.recording",
+    "Histories of locks": "history.readers.locks",
+    "Logs of events": "history.emitted",
+    "Long histories": "history.readers.packing",
+}
+"""Heading -> the module whose docstring says how such a history is read."""
+DURATION_FILES = {
+    "Tables": "durations.columns",
+    "Lists": "durations.written",
+    "GC logs": "durations.jvm",
+    "Prometheus histograms": "durations.prometheus",
+    "HdrHistogram logs": "durations.hdr",
+    "Logs of etcd": "durations.etcd",
+    "Exports of dashboards": "durations.exports",
+}
+"""Heading -> the module whose docstring says how such a file of measurements is read."""
+INPUT_FILES = {"Measured networks": "network.measured", "Workloads of YCSB": "workload.ycsb"}
+"""Heading -> the module whose docstring says how such a file is read."""
+
+
+def pages() -> dict[str, tuple[str, str]]:
+    """(line of the index, text) by the name of each page's file."""
+    return {
+        "questions.md": ("the inputs of each question of `bench ask`", _questions()),
+        "limits.md": ("the largest files, trials, sweeps and studies, and how to raise a limit", _limits()),
+        "models.md": ("what `bench check` can judge and read", _models()),
+        "inputs.md": ("how logs of ping, tables of round trips and YCSB's files are read", _inputs()),
+        "durations.md": ("how tables, GC logs and histograms are read", _durations()),
+        "maelstrom.md": ("each difference, and its consistency models", _maelstrom()),
+        "metrics.md": ("every metric with its unit, direction and definition", _metrics()),
+    }
+
+
+def _questions() -> str:
+    from ..advisor.questions import catalog, describe
+
+    head = ["# Questions", "", "Written from their declarations by `python -m bench.reference`; do not edit.", ""]
+    return "\n".join(head + describe.reference(catalog.questions())) + "\n"
+
+
+def _maelstrom() -> str:
+    from ..runtime.maelstrom import differences
+
+    head = ["# Stricter than Maelstrom", "", "Written from its table by `python -m bench.reference`; do not edit.", ""]
+    return "\n".join([*head, *differences.reference()]) + "\n"
+
+
+def _limits() -> str:
+    lines = ["# Limits", "", "Written from `bench/limits.py` by `python -m bench.reference`; do not edit.", ""]
+    lines += markdown(limits)
+    for heading, group in limits.GROUPS.items():
+        lines += ["", f"## {heading}", "", "| applies to | limit | raised by |", "|---|---|---|"]
+        for each in group:
+            raised = f"nothing: {each.fixed}" if each.fixed else f"`{each.variable}`"
+            lines.append(f"| {each.about} | {each.shown(each.default)} | {raised} |")
+    return "\n".join(lines) + "\n"
+
+
+def _metrics() -> str:
+    from ..metrics.catalog import SECTIONS
+    from ..metrics.terms import OTHER_COLUMNS, TERMS
+
+    lines = ["# Metrics", "", "Written from their declarations by `python -m bench.reference`; do not edit."]
+    lines += ["", "Each is a column of a sweep's frame. `--show`, `--want` and `bench plot` take it without `_s`, too."]
+    lines += ["", "## Terms", "", "| term | meaning |", "|---|---|"]
+    lines += [f"| {term} | {meaning} |" for term, meaning in TERMS.items()]
+    for heading, metrics in SECTIONS.items():
+        lines += ["", f"## {heading}", "", "| column | unit | better | definition |", "|---|---|---|---|"]
+        for each in metrics:
+            names = ", ".join(f"`{name}`" for name in (each.name, *each.aliases))
+            bound = f" `{each.censored_by}` says whether it is only a lower bound." * bool(each.censored_by)
+            lines.append(
+                f"| {names} | {each.unit} | {'more' if each.more_is_better else 'less'} | {each.definition}{bound} |"
+            )
+    lines += ["", "## Other columns", "", "| column | meaning |", "|---|---|"]
+    lines += [f"| `{column}` | {meaning} |" for column, meaning in OTHER_COLUMNS.items()]
+    return "\n".join(lines) + "\n"
+
+
+def _models() -> str:
+    from ..checkers.table import MODELS
+    from ..history.readers import FORMATS
+
+    def code(names: Iterable[str]) -> str:
+        return ", ".join(f"`{name}`" for name in names)
+
+    def cell(text: str) -> str:
+        return text.replace("|", "&#124;")
+
+    lines = ["# Models and formats", "", "Written from their tables by `python -m bench.reference`; do not edit."]
+    lines += ["", "## Models", "", "| `--model` | checks | functions |", "|---|---|---|"]
+    for model in MODELS.values():
+        lines.append(f"| {code((model.name, *model.aliases))} | {cell(model.about)} | {code(model.functions)} |")
+    lines += ["", "## Formats", "", "| `--format` | content |", "|---|---|"]
+    lines += [f"| `{name}` | {cell(about)} |" for name, about in FORMATS.items()]
+    lines += ["", "## Definitions", *_docstrings("###", DEFINITIONS)]
+    lines += ["", "## How files are read", *_docstrings("###", HISTORY_FILES)]
+    return "\n".join(lines) + "\n"
+
+
+def _durations() -> str:
+    head = ["# Files of measurements", "", "Written from docstrings by `python -m bench.reference`; do not edit."]
+    return "\n".join([*head, *_docstrings("##", DURATION_FILES)]) + "\n"
+
+
+def _inputs() -> str:
+    head = ["# Networks and workloads", "", "Written from docstrings by `python -m bench.reference`; do not edit."]
+    return "\n".join([*head, *_docstrings("##", INPUT_FILES)]) + "\n"
+
+
+def _docstrings(level: str, modules: dict[str, str]) -> Iterator[str]:
+    """The docstring of each module under its heading."""
+    for heading, name in modules.items():
+        yield from ("", f"{level} {heading}", "", *markdown(importlib.import_module(f"bench.{name}")))
