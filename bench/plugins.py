@@ -22,20 +22,15 @@ machines with the trials that use them.
 from __future__ import annotations
 
 import importlib
-import pkgutil
 from collections.abc import Callable, Collection, Iterable
 from functools import cache
 from importlib.metadata import EntryPoint, entry_points
-from typing import TYPE_CHECKING, Any, Literal
+from typing import Any, Literal
 
 from protocols.family import Family
 from protocols.registry import MODULES
 
 from .errors import UsageError, unknown_name
-
-if TYPE_CHECKING:
-    from .workload.kind import Kind as KindOfWorkload
-    from .workload.spec import Workload
 
 Kind = Literal["protocols", "checkers", "workloads", "systems"]
 GROUPS: dict[Kind, str] = {kind: f"quorumbench.{kind}" for kind in ("protocols", "checkers", "workloads", "systems")}
@@ -178,50 +173,6 @@ def checker(name: str) -> Callable[..., Any] | None:
         raise UsageError(f"checker {name!r} of {origin('checkers', name)} is not a function of a history and a budget")
     function: Callable[..., Any] = found
     return function
-
-
-def kinds() -> tuple[str, ...]:
-    """All kinds of workload: the modules of :mod:`bench.workload` that hold a ``KIND``."""
-    package = importlib.import_module("bench.workload")
-    names = sorted(module.name for module in pkgutil.iter_modules(package.__path__))
-    return tuple(name for name in names if hasattr(importlib.import_module(f"bench.workload.{name}"), "KIND"))
-
-
-@cache
-def kind(name: str) -> KindOfWorkload:
-    """The kind of workload of that name.
-
-    Raises:
-        UsageError: there is none.
-    """
-    of_programs: dict[str, KindOfWorkload] = importlib.import_module("bench.workload.maelstrom").KINDS
-    if name in of_programs:
-        return of_programs[name]
-    if name not in kinds():
-        raise unknown_name("kind of workload", name, kinds())
-    found: KindOfWorkload = importlib.import_module(f"bench.workload.{name}").KIND
-    return found
-
-
-def workload(name: str) -> Workload | None:
-    """The workload that a distribution brings under that name; None if there is none.
-
-    Raises:
-        UsageError: it is broken.
-    """
-    if name not in _found("workloads"):
-        return None
-    found = load("workloads", name)
-    where = f"workload {name!r} of {origin('workloads', name)}"
-    if callable(found):
-        try:
-            found = found()
-        except Exception as error:
-            raise UsageError(f"{where} cannot be made: {type(error).__name__}: {error}") from None
-    if not isinstance(found, importlib.import_module("bench.workload.spec").Workload):
-        raise UsageError(f"{where} is not a bench.workload.spec.Workload")
-    made: Workload = found
-    return made
 
 
 def rows(kind: Kind, about: Callable[[str], str]) -> Iterable[tuple[str, str]]:

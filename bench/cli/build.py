@@ -39,8 +39,11 @@ from ..trial.torture import torture
 from ..units import NS_PER, check_seconds, exact_duration, parse_duration, rounded_duration
 from ..workload.loads import REGISTER, check_preload, kind_of, other_mixes, served, with_functions
 from ..workload.maelstrom import LIN_KV
+from ..workload.plugged import plugged_workload
+from ..workload.presets import PRESETS
+from ..workload.registry import kind_named
 from ..workload.shares import mix_of_writes, with_conflicts
-from ..workload.spec import FUNCTIONS, PLAIN, PRESETS, SKEWED, Workload
+from ..workload.spec import FUNCTIONS, PLAIN, SKEWED, Workload
 from . import programs
 from .regions import server_count, with_regions
 from .tour import toured
@@ -196,7 +199,7 @@ def _named(name: str, family: Family) -> Workload:
     if name in others:
         kind, mix = others[name]
         return Workload(kind=kind.name, functions=mix)
-    found = plugins.workload(name)
+    found = plugged_workload(name)
     if found is None:
         raise unknown_name("workload", name, (*PRESETS, *others, *plugins.names("workloads")))
     return found
@@ -229,7 +232,7 @@ def _workload(options: RunOptions, family: Family) -> Workload:
     mix = None
     mix_given = any(each is not None for each in (options.workload, options.mix, options.write_share))
     if kind_of(usual, family).name == REGISTER and mix_given:
-        mix, known = usual.mix, served(plugins.kind(REGISTER), family)
+        mix, known = usual.mix, served(kind_named(REGISTER), family)
         missing = [function for function, share in mix if share > 0 and function not in known]
         if missing:
             offered = ", ".join(known) or "nothing"

@@ -117,15 +117,16 @@ def _faults() -> None:
 
 def _workloads() -> None:
     from .. import plugins
+    from ..workload import registry
     from ..workload.maelstrom import KINDS, LIN_KV, PREFIX
-    from ..workload.spec import DISTRIBUTIONS, PRESETS
+    from ..workload.presets import PRESETS
+    from ..workload.spec import DISTRIBUTIONS
 
     def rows(mixes: Mapping[str, Iterable[tuple[str, float]]]) -> list[tuple[str, str]]:
         return [(name, ", ".join(f"{function} {share:.0%}" for function, share in mix)) for name, mix in mixes.items()]
 
     table("Workloads (--workload)", [*rows(PRESETS), *plugins.rows("workloads", _about_workload)])
-    for name in plugins.kinds():
-        kind = plugins.kind(name)
+    for name, kind in registry.KINDS.items():
         if kind.mixes is not PRESETS:
             table(f"{name}: {kind.about}", rows(kind.mixes))
     others = [(name.removeprefix(PREFIX), kind.about) for name, kind in KINDS.items()]
@@ -134,9 +135,9 @@ def _workloads() -> None:
 
 
 def _about_workload(name: str) -> str:
-    from ..plugins import workload
+    from ..workload.plugged import plugged_workload
 
-    found = workload(name)
+    found = plugged_workload(name)
     assert found is not None
     return ", ".join(f"{function} {share:.0%}" for function, share in found.mix)
 

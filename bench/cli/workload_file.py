@@ -12,7 +12,7 @@ from ..errors import UsageError
 from ..workload import ycsb
 from ..workload.loads import other_mixes
 from ..workload.maelstrom import WORKLOADS
-from ..workload.spec import PRESETS
+from ..workload.presets import PRESETS
 
 
 def names_file(workload: str | None) -> bool:

@@ -10,7 +10,6 @@ from itertools import count
 from pathlib import Path
 from typing import Any
 
-from ..bundle import systems
 from ..errors import UsageError
 from ..faults.load import injected
 from ..faults.notation import format_fault
@@ -41,7 +40,7 @@ def _checked(trial: Trial) -> SystemRun:
     system, settings = _configured(trial)
     if reason := system.missing(settings, trial.nodes):
         raise UsageError(reason)
-    run = SystemRun(trial, system, family_of(description_of(trial.protocol)), settings, lambda text: None)
+    run = SystemRun(trial, system, family_of(system), settings, lambda text: None)
     if system.leader is None and _short(system, settings, trial) is not None and trial.nodes > 1:
         for fault in filter(aims_at_a_role, injected(trial.faults)):
             raise UsageError(
@@ -67,8 +66,8 @@ def commands(trial: Trial) -> list[str]:
 
 
 def _configured(trial: Trial) -> tuple[Declared[Any, Any], Any]:
-    family = family_of(description_of(trial.protocol))
-    return systems.declared(trial.protocol), build_configs(family, trial.params, trial.nodes)[0]
+    system = description_of(trial.protocol)
+    return system, build_configs(family_of(system), trial.params, trial.nodes)[0]
 
 
 def _short(system: Declared[Any, Any], settings: Any, trial: Trial) -> OwnProgram | None:

@@ -15,7 +15,7 @@ from ..faults.spec import Crash
 from ..network import Network
 from ..network.presets import NETWORKS, network
 from ..units import nanoseconds
-from ..workload.spec import PRESETS as MIXES
+from ..workload.presets import PRESETS as MIXES
 from ..workload.spec import Call, Workload
 from . import Trial
 

@@ -20,7 +20,8 @@ from ..faults.nemesis import GENERAL
 from ..faults.spec import AnyFault, Byzantine, ClockJump, Nemesis
 from ..network.latency import Constant, Exponential, Latency, Lognormal, Mixture
 from ..network.spec import Network
-from ..workload.spec import PRESETS, Workload
+from ..workload.presets import PRESETS
+from ..workload.spec import Workload
 from . import ServiceTimes, Trial
 from .clockbound import assumed_error_s
 from .extremes import drawn, with_extremes, without

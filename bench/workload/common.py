@@ -8,9 +8,10 @@ import msgspec
 
 from protocols.family import Family
 
-from .. import plugins
 from .loads import REGISTER, mix_of, served
-from .spec import PRESETS, Workload
+from .presets import PRESETS
+from .registry import kind_named
+from .spec import Workload
 
 
 def common_load(workload: Workload, own: Family, families: Sequence[Family]) -> Workload:
@@ -23,7 +24,7 @@ def common_load(workload: Workload, own: Family, families: Sequence[Family]) -> 
         return workload
     if any(each.kind != own.kind for each in families):
         return workload
-    kind = plugins.kind(own.kind)
+    kind = kind_named(own.kind)
     shared = tuple(name for name in kind.requests if all(name in served(kind, each) for each in families))
     default = workload.mix if kind.name == REGISTER else next(iter(kind.mixes.values()))
     if not any(name in shared for name, _ in default):

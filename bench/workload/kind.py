@@ -4,7 +4,7 @@ A kind says which functions there are, how the next request of each is drawn, wh
 a run of it proves nothing, and which models judge it. Its request types are in :mod:`protocols.requests`. Registers are
 a kind too (:mod:`.register`), but their load is packed into rows of integers by :class:`.generator.Load` itself.
 
-A new kind consists of two files, and :mod:`bench.plugins` finds it by its name. ``protocols/requests/NAME.py`` has a
+A new kind consists of two files, and its entry in :mod:`.registry`. ``protocols/requests/NAME.py`` has a
 ``msgspec.Struct`` per function, whose docstring says what the reply ``Ok`` holds. ``bench/workload/NAME.py`` has a
 subclass of :class:`Kind` and an instance named ``KIND``; :mod:`.queue` is the shortest to copy.
 

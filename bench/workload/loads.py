@@ -16,7 +16,6 @@ from numpy.typing import NDArray
 from protocols.family import Family
 from protocols.node import Ok, Outcome
 
-from .. import plugins
 from ..checkers.table import model_named
 from ..errors import UsageError, unknown_name
 from ..faults.load import Rates, load_changes
@@ -31,7 +30,9 @@ from .choosing import effective_mix
 from .closed import ClosedLoad, can_draw_ahead
 from .generator import MAX_OPEN, Load, OpenRow, Part
 from .kind import Draws, Kind, Mix
-from .spec import FUNCTIONS, PRESETS, Call, Workload
+from .presets import PRESETS
+from .registry import KINDS, kind_named
+from .spec import FUNCTIONS, Call, Workload
 
 REGISTER = "register"
 
@@ -45,7 +46,7 @@ def kind_of(workload: Workload, family: Family) -> Kind:
     asked = {call.function for call in workload.script}
     said = workload.mix != PRESETS[REGISTER] or (asked and asked.issubset(FUNCTIONS))
     name = workload.kind or (REGISTER if said else family.kind)
-    kind = plugins.kind(name)
+    kind = kind_named(name)
     if name == REGISTER:
         return kind
     if workload.conflicts is not None:
@@ -64,8 +65,7 @@ def kind_of(workload: Workload, family: Family) -> Kind:
 def other_mixes() -> dict[str, tuple[Kind, Mix]]:
     """The named mixes of all kinds but registers; a kind's own name stands for none: the usual one of the protocol."""
     found: dict[str, tuple[Kind, Mix]] = {}
-    for name in plugins.kinds():
-        kind = plugins.kind(name)
+    for name, kind in KINDS.items():
         if name != REGISTER:
             found[name] = (kind, ())
             found.update({each: (kind, mix) for each, mix in kind.mixes.items() if each != name})
@@ -76,7 +76,7 @@ def served_mixes(family: Family) -> list[tuple[str, Mix]]:
     """(kind, mix) of every named workload that torture trials draw from; a mix of () is that of registers."""
     found: list[tuple[str, Mix]] = [(REGISTER, ())] if family.kind == REGISTER else []
     for name in family.kinds:
-        kind = plugins.kind(name)
+        kind = kind_named(name)
         taken = set(served(kind, family))
         found += [(name, mix) for mix in kind.mixes.values() if taken.issuperset(function for function, _ in mix)]
     return found
@@ -91,7 +91,7 @@ def with_functions(workload: Workload, mix: Mix) -> Workload:
     asked = [function for function, _ in mix]
     if set(asked).issubset(FUNCTIONS):
         return msgspec.structs.replace(workload, mix=mix, kind="", functions=())
-    kinds = [plugins.kind(name) for name in plugins.kinds()]
+    kinds = KINDS.values()
     known = {function: None for kind in kinds for function in kind.requests}
     for function in asked:
         if function not in known:
@@ -202,7 +202,7 @@ def writes_of(history: History) -> NDArray[np.bool_]:
 
 def _kind_with(code: int, function: str) -> Kind:
     """A history does not name its kind of workload. It is the one that has this function under this code."""
-    for kind in (*map(plugins.kind, plugins.kinds()), *maelstrom.KINDS.values()):
+    for kind in (*KINDS.values(), *maelstrom.KINDS.values()):
         if [kind.names.get(each, each) for each in kind.requests][code : code + 1] == [function]:
             return kind
     return Kind()

@@ -10,7 +10,7 @@ from protocols.requests import Cas, Delete, Read, Write
 from ..checkers.harm import Harms
 from ..checkers.harm.evidence import Evidence
 from .kind import Kind, Mix
-from .spec import PRESETS
+from .presets import PRESETS
 
 
 class Register(Kind):

@@ -7,23 +7,13 @@ from typing import TYPE_CHECKING, Any, Literal
 
 import msgspec
 
-from .. import limits, plugins
+from .. import limits
 from ..errors import UsageError, unknown_name
+from .presets import PRESETS
 
 if TYPE_CHECKING:
     from .kind import Kind
 
-PRESETS: dict[str, tuple[tuple[str, float], ...]] = {
-    "register": (("read", 0.45), ("write", 0.35), ("cas", 0.2)),
-    "write-only": (("write", 1.0),),
-    "read-only": (("read", 1.0),),
-    "cas-only": (("cas", 1.0),),
-    "ycsb-a": (("read", 0.5), ("write", 0.5)),
-    "ycsb-b": (("read", 0.95), ("write", 0.05)),
-    "ycsb-c": (("read", 1.0),),
-    "ycsb-d": (("read", 0.95), ("write", 0.05)),
-    "ycsb-f": (("read", 0.5), ("cas", 0.5)),
-}
 FUNCTIONS = ("read", "write", "cas", "delete")
 """What a mix may ask for. A history has a delete as a write of nil."""
 LEAST_RATE = 1e-100
@@ -188,7 +178,9 @@ class Workload(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
             if self.functions:
                 raise UsageError("functions are those of another kind of workload: say which, or give a mix")
         else:
-            known = tuple(plugins.kind(self.kind).requests)
+            from .registry import kind_named  # here, because the kinds import their checkers
+
+            known = tuple(kind_named(self.kind).requests)
             if self.functions:
                 self._validate_mix(self.functions, known)
         self._validate_script()
@@ -250,7 +242,9 @@ class Workload(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
         """Those whose functions a script may have: the kind that is named, or any."""
         if all(call.function in FUNCTIONS for call in self.script):
             return []
-        return [plugins.kind(name) for name in ([self.kind] if self.kind else plugins.kinds()) if name != "register"]
+        from .registry import KINDS, kind_named
+
+        return [kind_named(name) for name in ([self.kind] if self.kind else KINDS) if name != "register"]
 
     def _validate_script(self) -> None:
         if self.script and self.rate is not None:

@@ -17,7 +17,8 @@ from bench.sweep.panels import lines, one_world, pairs
 from bench.sweep.subsets import only
 from bench.trial import Result, ServiceTimes, Trial
 from bench.units import nanoseconds
-from bench.workload.spec import PRESETS, Workload
+from bench.workload.presets import PRESETS
+from bench.workload.spec import Workload
 
 if TYPE_CHECKING:
     from bench.trial.record import RunRecord

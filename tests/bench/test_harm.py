@@ -12,13 +12,13 @@ import pytest
 from click.testing import CliRunner
 
 import bench
-from bench import plugins
 from bench.assessment.assess import assess
 from bench.checkers.harm import done
 from bench.cli import main
 from bench.history.emitted import STORED
 from bench.run import prepare
 from bench.runtime.sim.run import Simulation
+from bench.workload.registry import KINDS, kind_named
 from protocols.locking import lockless, setnx
 from protocols.locking.lockless.messages import Store
 
@@ -104,10 +104,10 @@ def test_a_weak_setting_does_its_harm_and_no_other(protocol: str, options: dict,
 
 
 def test_every_kind_that_can_lose_something_counts_it() -> None:
-    assert [name for name in plugins.kinds() if not plugins.kind(name).harms] == ["membership"]
+    assert [name for name in KINDS if not kind_named(name).harms] == ["membership"]
     page = (Path(bench.__file__).parent.parent / "docs" / "harm.md").read_text()
-    for name in plugins.kinds():
-        harms = "".join(f" `{each}`," for each in plugins.kind(name).harms).rstrip(",")
+    for name in KINDS:
+        harms = "".join(f" `{each}`," for each in kind_named(name).harms).rstrip(",")
         assert f"| `{name}` |{harms} |" in page
 
 

@@ -24,7 +24,8 @@ from bench.history import OK
 from bench.runtime.ray.driver.floor import measure
 from bench.runtime.ray.driver.session import RaySession
 from bench.trial import Trial
-from bench.workload.spec import PRESETS, Workload
+from bench.workload.presets import PRESETS
+from bench.workload.spec import Workload
 
 from . import pysyncobj_group
 

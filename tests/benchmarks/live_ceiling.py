@@ -34,7 +34,8 @@ from bench.trial import Trial
 from bench.trial.mutation import load_family
 from bench.trial.params import build_configs
 from bench.workload.closed import ClosedLoad, Reply
-from bench.workload.spec import FUNCTIONS, PRESETS, Workload
+from bench.workload.presets import PRESETS
+from bench.workload.spec import FUNCTIONS, Workload
 from protocols.node import Durable
 from protocols.requests import Write
 

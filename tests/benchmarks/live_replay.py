@@ -25,7 +25,8 @@ from bench.runtime.ray.machine.alarm import Alarm
 from bench.runtime.ray.node.stage import Stage
 from bench.runtime.ray.orders import Address, Peers, Plan
 from bench.trial import Trial
-from bench.workload.spec import PRESETS, Workload
+from bench.workload.presets import PRESETS
+from bench.workload.spec import Workload
 from protocols.consensus.raft.client import Client
 
 SERVERS = ("n1", "n2", "n3")

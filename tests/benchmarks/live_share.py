@@ -12,7 +12,8 @@ from pathlib import Path
 
 from bench.run import open_session, run_trial
 from bench.trial import Trial
-from bench.workload.spec import PRESETS, Workload
+from bench.workload.presets import PRESETS
+from bench.workload.spec import Workload
 from tests.benchmarks.live_cpu import LENGTH_S, bare_log
 
 CLIENTS = 64

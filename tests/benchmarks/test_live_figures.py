@@ -14,7 +14,8 @@ from bench.network.spec import Network
 from bench.run import run_trial
 from bench.runtime.ray.driver.session import RaySession
 from bench.trial import Result, Trial
-from bench.workload.spec import PRESETS, Workload
+from bench.workload.presets import PRESETS
+from bench.workload.spec import Workload
 
 pytestmark = pytest.mark.live
 

@@ -16,7 +16,8 @@ import pytest
 from bench.run import run_trial
 from bench.runtime.ray.driver.session import RaySession
 from bench.trial import Trial
-from bench.workload.spec import PRESETS, Workload
+from bench.workload.presets import PRESETS
+from bench.workload.spec import Workload
 
 from .pysyncobj_group import measure
 

@@ -11,7 +11,7 @@ from typing import Any, Literal, NamedTuple
 import pytest
 
 from bench.faults.spec import Crash, FaultRecord
-from bench.runtime.ray.driver import liverun as liverun_module
+from bench.runtime.ray.driver import spares
 from bench.runtime.ray.driver.session import RaySession
 from bench.trial import Trial
 from bench.workload.spec import Workload
@@ -70,7 +70,7 @@ def test_restart_by_ray_beside_the_supervisor(
     started: list[float] = []
     for seed in range(1, rounds + 1):
         for way in WAYS:
-            monkeypatch.setattr(liverun_module, "MOST_SPARES", way.spares)
+            monkeypatch.setattr(spares, "MOST_SPARES", way.spares)
             for fault in kill_each(ray_session, way, seed, kills):
                 assert fault.end is not None
                 took[way.name].append((fault.end - fault.start) / 1e9)

@@ -22,6 +22,7 @@ from bench.runtime.ignored import Setup, warnings_for
 from bench.subject import subject_of
 from bench.trial import Result, Trial
 from bench.workload.loads import make_load
+from bench.workload.registry import KINDS
 from protocols.node import Info
 from tests.bench.runtime.test_ignored import OPTIONS
 
@@ -126,7 +127,7 @@ def requests_of(trial: Trial) -> list[str]:
     return found
 
 
-@pytest.mark.parametrize("kind", plugins.kinds())
+@pytest.mark.parametrize("kind", KINDS)
 def test_the_options_of_a_load_change_its_requests_or_get_a_warning(kind: str) -> None:
     protocol = serving(kind)
     trial = Trial(protocol=protocol, workload=msgspec.structs.replace(Trial(protocol="").workload, kind=kind))

@@ -30,9 +30,10 @@ ELSEWHERE = Machines([shipping.Place(node="elsewhere")])
 
 def planned(trial: Trial, machines: Machines | None) -> SystemRun:
     """The trial before it starts. It raises :class:`UsageError` if it is refused."""
-    family = family_of(description_of(trial.protocol))
+    system = description_of(trial.protocol)
+    family = family_of(system)
     settings = build_configs(family, trial.params, trial.nodes)[0]
-    return SystemRun(trial, description_of(trial.protocol), family, settings, lambda text: None, machines)
+    return SystemRun(trial, system, family, settings, lambda text: None, machines)
 
 
 def _for_any_seed(trial: Trial) -> Trial:

@@ -43,9 +43,10 @@ class Generating:
         self, trial: Trial, settings: Mapping[str, Any], contacts: Contacts, part: Part, proxied: bool
     ) -> None:
         """Connect the clients, through a proxy in this process if ``proxied``."""
-        family = family_of(description_of(trial.protocol))
+        system = description_of(trial.protocol)
+        family = family_of(system)
         self.trial = trial
-        self.group = description_of(trial.protocol).for_generator(family.server_config(**settings), contacts)
+        self.group = system.for_generator(family.server_config(**settings), contacts)
         alarm = Alarm(asyncio.get_running_loop())
         if proxied:
             assert isinstance(self.group, Cluster)

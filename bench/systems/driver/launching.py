@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import importlib
 import time
 from collections.abc import Callable
 from contextlib import closing
@@ -26,6 +25,7 @@ from ..processes.keepers import HERE, Call
 from ..processes.machines import Machines
 from ..processes.rights import ask_for_rights
 from ..proxy.packets import CLIENTS
+from ..registry import description_of
 from .between import left_out
 from .family import family_of
 from .occupying import occupied
@@ -104,6 +104,6 @@ def _run_enclosed(
     """Run a trial in the child inside its private network, which finds the system by its name."""
     parcel.unpack()
     machines.call = call
-    systems = importlib.import_module("bench.systems.registry")  # by its name, as it imports this module
-    system, family = (found := systems.description_of(trial.protocol)), family_of(found)
+    system = description_of(trial.protocol)
+    family = family_of(system)
     return SystemRun(trial, system, family, family.server_config(**given), say, machines, history).run()

@@ -18,11 +18,11 @@ from ..processes import namespaces
 from ..processes.keepers import HERE, Keepers
 from ..processes.machines import CREATE_S, Machines
 from ..processes.ports import loopback_id
-from ..processes.supplies import check_installed, send_binaries
 from ..proxy.packets import CLIENTS
 from ..proxy.peers import Plan
 from .between import hinders_members, latency_of
 from .builds import with_each_build
+from .supplies import check_installed, send_binaries
 
 if TYPE_CHECKING:
     from .run import SystemRun

@@ -18,8 +18,7 @@ from ...history.emitted import Emitted, described
 from ...metrics.detection import lives
 from ...metrics.waits import writes_back
 from ...runtime.phases import liveness_verdict
-from ...runtime.ray.driver.liverun import bound_by_generator, whole_load
-from ...runtime.ray.driver.measured import bias_of
+from ...runtime.ray.driver.measured import bias_of, bound_by_generator, whole_load
 from ...runtime.ray.orders import LoadReport
 from ...trial import Bias, NodeCost
 from ...trial.happened import RESTARTS

@@ -7,7 +7,7 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from concurrent.futures import Future
 from functools import cached_property
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 import msgspec
 
@@ -27,7 +27,6 @@ if TYPE_CHECKING:
     from ..proxy.links import Pair
     from ..proxy.peers import Report
     from .servers import Servers
-    from .supplies import Supplied
 
 CREATE_S = 60.0
 """Seconds that an actor may take to start."""
@@ -35,6 +34,18 @@ ANSWER_S = 20.0
 """Seconds that a keeper may take for any other call."""
 ATTEMPTS = 50
 """To find ports that are free on all machines."""
+
+
+class Supplied(NamedTuple):
+    """What one machine has.
+
+    Attributes:
+        paths: the path of each program or file on the driver's machine -> its path there.
+        version: of the system there.
+    """
+
+    paths: dict[str, str]
+    version: str
 
 
 class Machines:

@@ -11,7 +11,7 @@ from bench.network.latency import Constant, Empirical, Lognormal
 from bench.network.spec import Network
 from bench.trial import Trial
 from bench.trial.torture import torture
-from bench.workload.spec import PRESETS
+from bench.workload.presets import PRESETS
 
 MS = 1_000_000
 SECOND = 1000 * MS

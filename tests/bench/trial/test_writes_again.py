@@ -6,10 +6,10 @@ from typing import Any
 
 import pytest
 
-from bench import plugins
 from bench.history import FAIL, NOTHING, OK, History, HistoryBuilder
 from bench.history.history import Detail
 from bench.trial.record import writes_again
+from bench.workload.registry import kind_named
 
 SECOND = 1_000_000_000
 READS, APPENDS = (("r", "k0", None),), (("r", "k0", None), ("append", "k0", 1))
@@ -18,7 +18,7 @@ Call = tuple[str, Any]
 
 def history(kind_name: str, *rows: tuple[Call, int, int, int]) -> History:
     """Of rows (function and argument, second of the start, second of the end, outcome)."""
-    kind, builder, details = plugins.kind(kind_name), HistoryBuilder(), {}
+    kind, builder, details = kind_named(kind_name), HistoryBuilder(), {}
     for number, ((function, argument), began, ended, outcome) in enumerate(rows):
         details[number] = Detail(kind.names.get(function, function), argument, None)
         builder.add(

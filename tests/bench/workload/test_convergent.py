@@ -6,7 +6,6 @@ from collections import Counter
 
 import pytest
 
-from bench import plugins
 from bench.errors import UsageError
 from bench.history.readers.columns import operations_of
 from bench.run import run_trial
@@ -14,6 +13,7 @@ from bench.trial import Trial
 from bench.trial.torture import torture
 from bench.workload.final import FinalRead, Order
 from bench.workload.loads import make_load, other_mixes
+from bench.workload.registry import kind_named
 from bench.workload.script import parse_call
 from bench.workload.spec import Workload
 from protocols.node import Info, Ok
@@ -72,7 +72,7 @@ def test_every_client_reads_every_key_until_they_agree_on_the_sum() -> None:
                 operation, request = final.probe(client, now)
                 driven.finish(operation, Ok(value), now)
                 assert (request.key, final.goes_on(client, value)) == (key, more)
-        assert final.seen(order, plugins.kind("counter"), 5) == expected
+        assert final.seen(order, kind_named("counter"), 5) == expected
 
 
 @pytest.mark.parametrize(("mix", "update"), [("stock", "Increment"), ("cart", "Add")])

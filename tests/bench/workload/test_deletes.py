@@ -12,8 +12,9 @@ from bench.hunt.shrink.explicit import calls_of, with_calls
 from bench.run import run_trial
 from bench.trial import Trial
 from bench.workload.generator import Load
+from bench.workload.presets import PRESETS
 from bench.workload.script import parse_call
-from bench.workload.spec import PRESETS, Workload
+from bench.workload.spec import Workload
 
 MS = 1_000_000
 MIX = (("read", 0.5), ("write", 0.3), ("delete", 0.2))

@@ -13,7 +13,8 @@ from bench.errors import UsageError
 from bench.history import FAIL, INFO, NEVER, NIL, NOTHING, OK
 from bench.workload.choosing import effective_mix, zipf_bounds
 from bench.workload.generator import STALE_CAS, Load
-from bench.workload.spec import PRESETS, Workload
+from bench.workload.presets import PRESETS
+from bench.workload.spec import Workload
 from protocols.node import Fail, Info, Ok
 from protocols.requests import Cas, Read, Write
 

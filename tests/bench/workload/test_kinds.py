@@ -7,7 +7,6 @@ from pathlib import Path
 import msgspec
 import pytest
 
-from bench import plugins
 from bench.checkers.judging import judge, model_of
 from bench.errors import UsageError
 from bench.history.storage import read_history, write_history
@@ -16,6 +15,7 @@ from bench.run import run_trial
 from bench.trial import Result, Trial
 from bench.trial.torture import torture
 from bench.workload.loads import kind_of, other_mixes, served, with_functions
+from bench.workload.registry import kind_named
 from bench.workload.script import format_call, parse_call
 from bench.workload.spec import Workload
 from protocols.registry import load
@@ -74,7 +74,7 @@ def test_the_protocol_says_what_it_serves() -> None:
     assert kind_of(Workload(), raft).name == "register"
     assert kind_of(Workload(), swim).name == "membership"
     assert kind_of(Workload(mix=(("read", 1.0),)), swim).name == "register", "as released programs ask it"
-    assert served(plugins.kind("membership"), swim) == ("is-up",)
+    assert served(kind_named("membership"), swim) == ("is-up",)
     with pytest.raises(UsageError, match="do not serve workloads of kind queue, but membership"):
         kind_of(Workload(kind="queue"), swim)
     with pytest.raises(UsageError, match="unknown kind of workload 'quue': did you mean 'queue'"):

@@ -13,7 +13,8 @@ from bench.run import prepare
 from bench.runtime.sim.run import simulate
 from bench.trial import ServiceTimes, Trial
 from bench.trial.record import RunRecord
-from bench.workload.spec import PRESETS, Call, Workload
+from bench.workload.presets import PRESETS
+from bench.workload.spec import Call, Workload
 from protocols.clocks.hybrid import HybridClock
 
 from .test_mvcc import MS, shut_down, trial

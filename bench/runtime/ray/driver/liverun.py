@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
-from contextlib import contextmanager, suppress
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
+from contextlib import contextmanager
 from functools import partial
-from itertools import repeat
-from operator import itemgetter
 from typing import Any
 
 import msgspec
@@ -16,20 +14,15 @@ from protocols.node import TransferLeadership
 
 from ....checkers.verdict import Verdict
 from ....errors import HarnessError
-from ....faults import spec
 from ....faults.excluding import admitted
 from ....faults.load import injected, with_load_changes
 from ....faults.nemesis import generate
 from ....faults.spec import Partition
-from ....faults.targets import HOST, largest_minority, zones_of
-from ....history import History, spans
-from ....history.emitted import Emitted
-from ....network.delivered import link_delays
+from ....faults.targets import zones_of
 from ....network.replay import Replays
-from ....trial import ALONE_UP_TO, Trial
-from ....trial.harness import GENERATOR_BUSY, GENERATOR_LATE
+from ....trial import Trial
 from ....trial.leader_region import place_leader
-from ....trial.record import Mark, RunRecord, spans_of
+from ....trial.record import RunRecord
 from ....trial.timing import timing_of
 from ....workload.final import Order, Seen
 from ....workload.loads import kind_of
@@ -48,15 +41,12 @@ from ...phases import (
 )
 from ...preloading import preload
 from ..machine.hostclock import monotonic_ns
-from ..orders import HostReport, LoadReport, MarkNote, NodeReport
+from ..orders import HostReport, NodeReport
 from ..workers.calls import answered, answers
+from .collecting import add_messages, fetch_reports, record_of
 from .faults import Injector
-from .fetching import Fetcher, NodeNotes
-from .following import saved_history
-from .measured import acknowledged, bias_of, node_costs, quantile, spent_since
-from .messages import read_batches, recording
 from .pool import CREATE_S
-from .recorders import report as clock_report
+from .spares import spares_for
 from .supervisor import ANSWER_S, Supervisor
 from .watch import Watch
 
@@ -64,13 +54,9 @@ LEAD_NS = 15_000_000
 """The delay between ordering the load and its start, if all hosts are close to the driver."""
 TRACE_LEAD_NS = 200_000_000
 """The same delay for a trial that replays a network trace, whose start all hosts must learn first."""
-MOST_SPARES = 6
-"""A trial with up to ten processes starts at most this many spares for restarts. Each takes about 60 MB."""
 PROBE_MARGIN_S = 5.0
 POLL_NS = 5_000_000
 """The interval between checks whether all generators have answered."""
-RESCUE_S = 5.0
-"""Seconds that the generator on another machine may take for each piece of the history of a trial that failed."""
 
 Progress = Callable[[str], None]
 
@@ -312,91 +298,20 @@ class LiveRun:
     # --- the record --------------------------------------------------------------------------------------------------
 
     def _collect(self, start: int, load_end: int, liveness_failure: str) -> RunRecord:
-        supervisor = self.supervisor
         advanced = partial(self.watch.enter, "collecting the results", 2 * ANSWER_S + CREATE_S)
-        advanced()
-        supervisor.effects.collect(wait=True)
-        run_end = monotonic_ns() - start
-        load_refs = supervisor.ask_generators("load_report")
-        refs = supervisor.ask("report")
-        ended = answers(load_refs, ANSWER_S, "for the history")
-        successor_answers = answers(supervisor.ask_the_dead(), ANSWER_S, "for the report of its predecessor")
-        successors = [_decode(answer, type=HostReport) for answer in successor_answers.values()]
-        reports = {
-            name: _decode(answer, type=HostReport) for name, answer in answers(refs, ANSWER_S, "for its report").items()
-        }
-        hosts = (*reports.values(), *successors)
-        fetcher = Fetcher(supervisor, ANSWER_S, advanced)
-        loads = {name: fetcher.load(name, _decode(answer, type=LoadReport)) for name, answer in ended.items()}
-        notes = {name: noted for report in hosts for name, noted in fetcher.notes(report).items()}
-        recorded = [(report.nodes[0].name, data) for report in hosts for data in fetcher.messages(report)]
-        supervisor.clocks.finish()
+        reports = fetch_reports(self.supervisor, start, self._preloaded, advanced)
         self.watch.close()  # the rest waits for no host, and takes time in proportion to the trial's length
-        history = supervisor.recorders.merge(loads)
-        load = whole_load(loads.values())
-        nodes = {node.name: node for report in hosts for node in report.nodes}
-        nodes |= {name: spent_since(before, nodes[name]) for name, before in self._preloaded.items() if name in nodes}
-        marks = sorted(
-            (
-                Mark(at, name, mark.name, mark.fields)
-                for name, noted in notes.items()
-                for at, mark in self._with_load_times(name, noted.marks)
-            ),
-            key=lambda mark: mark.at,
-        )
-        emitted = [
-            Emitted(at, name, note.name, note.fields)
-            for name, noted in notes.items()
-            for at, note in self._with_load_times(name, noted.emitted)
-        ]
-        servers = [nodes[name] for name in supervisor.servers if name in nodes]
-        senders = [*servers, *(nodes[name] for name in supervisor.services)]
-        generator_cpus = tuple(loads[each.name].cpu for each in supervisor.generators if each.name in loads)
-        record = RunRecord(
-            history=history,
-            marks=marks,
-            positions=self._positions(notes),
-            emitted=sorted(emitted, key=lambda each: each.at),
-            faults=with_load_changes(
-                self.injector.results(start, {number for node in nodes.values() for number in node.cut_by}),
-                self.trial.faults,
-                load_end,
-            ),
-            verdicts=self._verdicts(nodes, liveness_failure),
-            offered=load.offered,
-            shed=load.shed,
-            failures=load.failures,
-            load_end=load_end,
-            run_end=run_end,
-            lives=[(at - start, node, up) for at, node, up in supervisor.lives],
-            leaders=[(mark.at, mark.node) for mark in marks if mark.name == self.family.recovery[1]],
-            messages_server=sum(node.to_servers for node in senders),
-            messages_client=sum(node.to_clients for node in senders)
-            + sum(nodes[name].to_servers for name in supervisor.clients if name in nodes),
-            messages_dropped=sum(node.dropped for node in nodes.values()),
-            messages_overflowed=sum(node.overflowed for node in nodes.values()),
-            events=sum(node.turns for node in nodes.values()),
-            links_busy={link: busy for report in reports.values() for link, busy in report.links_busy.items()},
-            links_busy_later={link: busy for each in reports.values() for link, busy in each.links_busy_later.items()},
-            link_delays=link_delays(report.delays for report in reports.values()),
-            costs=node_costs(servers, acknowledged(history, load_end), load_end),
-            bias=msgspec.structs.replace(bias_of(load, reports, load_end), generator_cpus=generator_cpus),
-            clock=clock_report(list(supervisor.placements.values()), supervisor.clocks, supervisor.recorders, load_end),
-            bound_by_generator=next(filter(None, map(bound_by_generator, loads.values())), ""),
-            workers=self.supervisor.workers(),
-        )
-        record.figures |= spans.figures(spans_of(record))
+        faults = self.injector.results(start, {number for node in reports.nodes.values() for number in node.cut_by})
+        record = record_of(reports, self.supervisor, self.family, start, load_end)
+        record.faults = with_load_changes(faults, self.trial.faults, load_end)
+        record.verdicts = self._verdicts(reports.nodes, liveness_failure)
         record.quiet = [
             (agreed(record, self.trial.nodes, since - start, at - start), granted)
             for since, at, granted in self._detector_waits
         ]
-        self._complete(record, nodes.values())
+        self._complete(record, reports.nodes.values())
         if self.trial.record_bytes:
-            batches = [
-                batch for node, data in recorded for batch in read_batches(data, partial(self._to_load_time, node))
-            ]
-            names = (*supervisor.servers, *supervisor.clients, *supervisor.services)
-            record.recorded = partial(recording, batches, names, self.family, record)
+            add_messages(record, reports, self.supervisor, self.family)
         return record
 
     def _verdicts(self, nodes: Mapping[str, NodeReport], dead: str) -> list[Verdict]:
@@ -406,100 +321,3 @@ class LiveRun:
 
     def _complete(self, record: RunRecord, nodes: Collection[NodeReport]) -> None:
         """Add further data to the record. Only subclasses have any."""
-
-    def _positions(self, notes: Mapping[str, NodeNotes]) -> list[tuple[int, str, int]]:
-        """See :attr:`bench.trial.record.RunRecord.positions`."""
-        found: list[tuple[int, str, int]] = []
-        for name, noted in notes.items():
-            found += zip(self._to_load_time(name, noted.position_times), repeat(name), noted.positions)
-        return sorted(found, key=itemgetter(0))
-
-    def _with_load_times(self, node: str, notes: Sequence[MarkNote]) -> Iterator[tuple[int, MarkNote]]:
-        return zip(self._to_load_time(node, [note.at for note in notes]), notes, strict=True)
-
-    def _to_load_time(self, node: str, times: list[int]) -> list[int]:
-        """Convert times on a node's clock to nanoseconds from the start of the load on the driver's clock."""
-        if not times:  # estimating a clock takes long after a long trial, and most clients note nothing
-            return []
-        worker = self.supervisor.where[node].worker
-        found = None if worker is None else self.supervisor.clocks.of(worker)
-        return self.supervisor.recorders.moved(times, found)
-
-
-def rescue(supervisor: Supervisor) -> History:
-    """Recover as much of a failed trial's history as possible, from its generators or from their files.
-
-    If one generator's part were missing, the others' reads would seem to see values that nobody wrote. So the history
-    comes from all generators, or from the files.
-    """
-    if any(placement.worker is not None and placement.worker.place.node for placement in supervisor.generators):
-        with suppress(HarnessError):
-            found = answers(supervisor.ask_generators("load_report"), RESCUE_S, "for the history")
-            if len(found) == len(supervisor.generators) and supervisor.recorders.start:
-                fetcher = Fetcher(supervisor, RESCUE_S)
-                loads = {name: fetcher.load(name, _decode(answer, type=LoadReport)) for name, answer in found.items()}
-                return supervisor.recorders.merge(loads)
-    return saved_history(supervisor)
-
-
-# --- formulas ------------------------------------------------------------------------------------------------------
-
-
-def kills(fault: Any, servers: int, hosts: int) -> int:
-    """Return the maximum number of processes that a fault can kill, if ``servers`` nodes share ``hosts`` processes.
-
-    A fault that crashes only some nodes of a process does not kill it.
-    """
-    if isinstance(fault, spec.PowerLoss | spec.ZoneLoss):
-        return hosts
-    if isinstance(fault, spec.RollingRestart):
-        return servers if hosts == servers else 0
-    if isinstance(fault, spec.Crash | spec.DrainRestart):
-        if fault.target.startswith(HOST):
-            return 1
-        if hosts < servers:
-            return hosts if fault.target == "servers" or fault.target.startswith("zone:") else 0
-        sizes = {
-            "majority": servers // 2 + 1,
-            "minority": largest_minority(servers),
-            "servers": servers,
-            "clients": 0,
-            "client": 0,
-        }
-        return servers if fault.target.startswith("zone:") else sizes.get(fault.target, 1)
-    return 0
-
-
-def spares_for(faults: Iterable[spec.AnyFault], nodes: int, processes: int) -> int:
-    """The spare processes that a trial starts with. A large trial gets enough to restart a majority on schedule."""
-    most = MOST_SPARES + max(0, processes - ALONE_UP_TO)
-    return min(most, sum(kills(fault, nodes, processes) for fault in faults))
-
-
-def whole_load(loads: Iterable[LoadReport]) -> LoadReport:
-    """Merge the reports of all generators, without their histories. ``cpu`` is that of the busiest generator."""
-    every = list(loads)
-    failures: dict[str, list[int]] = {}
-    for load in every:
-        for reason, times in load.failures.items():
-            failures.setdefault(reason, []).extend(times)
-    return LoadReport(
-        columns={},
-        offered=sum(load.offered for load in every),
-        shed=sum(load.shed for load in every),
-        lateness=tuple(late for load in every for late in load.lateness),
-        cpu=max((load.cpu for load in every), default=0.0),
-        abandoned=sum(load.abandoned for load in every),
-        failures=failures,
-        unsent=sum(load.unsent for load in every),
-    )
-
-
-def bound_by_generator(load: LoadReport) -> str:
-    """Return why the generator rather than the system limited a run, or an empty string if it did not."""
-    if load.cpu >= GENERATOR_BUSY:
-        return f"it used {load.cpu:.0%} of one core"
-    late = quantile(load.lateness, 0.5)
-    if late > GENERATOR_LATE:
-        return f"it sent half of the operations more than {late * 1e3:.0f} ms late"
-    return ""

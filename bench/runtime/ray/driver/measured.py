@@ -9,6 +9,7 @@ import numpy as np
 
 from ....history import OK, History
 from ....trial import Bias, MachineBias, NodeCost
+from ....trial.harness import GENERATOR_BUSY, GENERATOR_LATE
 from ..machine.sensors import Disk, MachineReport
 from ..orders import HostReport, LoadReport, NodeReport
 
@@ -129,3 +130,32 @@ def machine_bias(seen: Sequence[MachineReport], nodes: Sequence[str]) -> Machine
 def _names(report: HostReport) -> list[str]:
     """Names of the servers of a host; all its clients count as one process."""
     return [report.host] if report.generates else [node.name for node in report.nodes]
+
+
+def whole_load(loads: Iterable[LoadReport]) -> LoadReport:
+    """Merge the reports of all generators, without their histories. ``cpu`` is that of the busiest generator."""
+    every = list(loads)
+    failures: dict[str, list[int]] = {}
+    for load in every:
+        for reason, times in load.failures.items():
+            failures.setdefault(reason, []).extend(times)
+    return LoadReport(
+        columns={},
+        offered=sum(load.offered for load in every),
+        shed=sum(load.shed for load in every),
+        lateness=tuple(late for load in every for late in load.lateness),
+        cpu=max((load.cpu for load in every), default=0.0),
+        abandoned=sum(load.abandoned for load in every),
+        failures=failures,
+        unsent=sum(load.unsent for load in every),
+    )
+
+
+def bound_by_generator(load: LoadReport) -> str:
+    """Return why the generator rather than the system limited a run, or an empty string if it did not."""
+    if load.cpu >= GENERATOR_BUSY:
+        return f"it used {load.cpu:.0%} of one core"
+    late = quantile(load.lateness, 0.5)
+    if late > GENERATOR_LATE:
+        return f"it sent half of the operations more than {late * 1e3:.0f} ms late"
+    return ""

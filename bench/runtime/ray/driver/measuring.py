@@ -21,7 +21,8 @@ import msgspec
 
 from ....trial import DelayError, Floor, Trial
 from ....trial.demand import anywhere
-from ....workload.spec import PRESETS, Workload
+from ....workload.presets import PRESETS
+from ....workload.spec import Workload
 from ..links.raylink import dump_handle
 from ..probes.actor_calls import IN_FLIGHT, LineOrder
 from ..probes.link import LinkOrder, SpinOrder

@@ -28,10 +28,11 @@ from .distance import Distances
 from .fitting import fit, held
 from .following import Follower
 from .gauge import present_load
-from .liverun import LiveRun, rescue
+from .liverun import LiveRun
 from .placements import demand_of, placements_of
 from .pool import Pool
 from .programrun import ProgramRun
+from .rescuing import rescue
 from .reserving import Reservations
 from .supervisor import Supervisor
 from .watch import ray_processes

@@ -10,10 +10,10 @@ from typing import Any
 import pytest
 from msgspec.structs import replace
 
-from bench import plugins
 from bench.checkers.judging import judge
 from bench.history import INFO, NEVER, OK
 from bench.history.operations import MISSING, Operation
+from bench.workload.registry import kind_named
 from tests.bench.checkers.harm.test_kinds import Row, evidence, harm
 from tests.effort import amount
 
@@ -81,7 +81,7 @@ def test_correct_replicas_raise_no_alarm_and_one_replica_does_no_harm(model: str
 
 def explains(order: tuple[Operation, ...], kind: str) -> bool:
     """Whether the state machine gives these answers in this order. One without an answer may come last."""
-    workload, data = plugins.kind(kind), {}  # type: ignore[var-annotated]
+    workload, data = kind_named(kind), {}  # type: ignore[var-annotated]
     for place, each in enumerate(order):
         got = workload.told(each.function, None, workload.request(each.function, 0, each.argument).execute(data))
         if (each.outcome == OK and got != each.result) or any(

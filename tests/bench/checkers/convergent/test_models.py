@@ -6,9 +6,9 @@ from typing import Any
 
 import pytest
 
-from bench import plugins
 from bench.checkers.judging import judge
 from bench.history.operations import MISSING
+from bench.workload.registry import kind_named
 from tests.bench.checkers.harm.test_kinds import Row, evidence, harm
 
 
@@ -101,7 +101,7 @@ def test_harm_to_a_set() -> None:
 
 def test_metrics() -> None:
     def metrics(kind: str, rows: list[Row]) -> Any:
-        return plugins.kind(kind).figures(evidence(rows).operations)
+        return kind_named(kind).figures(evidence(rows).operations)
 
     takes = [did(10 + 2 * at, "take", 1, granted) for at, granted in enumerate((True, False, True, True, False))]
     assert metrics("counter", [did(0, "increment", 2), *takes]) == {

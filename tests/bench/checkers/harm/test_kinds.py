@@ -6,7 +6,6 @@ from typing import Any
 
 import pytest
 
-from bench import plugins
 from bench.checkers.harm import WORDS, promised
 from bench.checkers.harm.evidence import Evidence
 from bench.checkers.judging import judge
@@ -15,6 +14,7 @@ from bench.history import INFO, NOTHING, OK, HistoryBuilder
 from bench.history.emitted import Emitted, Events
 from bench.history.history import Detail
 from bench.history.operations import MISSING
+from bench.workload.registry import kind_named
 
 HEALED, S = 100, 10**9
 Row = tuple[int, str, int | None, Any, Any]
@@ -36,8 +36,8 @@ def evidence(rows: list[Row], *events: Emitted, quiet: bool = True) -> Evidence:
 
 
 def harm(kind: str, rows: list[Row], *events: Emitted, quiet: bool = True) -> dict[str, tuple[int, int]]:
-    found = plugins.kind(kind).harm(evidence(rows, *events, quiet=quiet))
-    assert set(found) <= set(plugins.kind(kind).harms) <= set(WORDS)
+    found = kind_named(kind).harm(evidence(rows, *events, quiet=quiet))
+    assert set(found) <= set(kind_named(kind).harms) <= set(WORDS)
     assert all(bool(each.example) == bool(each.count) for each in found.values())
     return {name: (each.count, each.of) for name, each in found.items()}
 

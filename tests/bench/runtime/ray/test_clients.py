@@ -23,7 +23,8 @@ from bench.runtime.ray.node.local import TO_SERVERS
 from bench.runtime.ray.node.stage import Stage
 from bench.runtime.ray.orders import Address, Conditions, LinkTrouble, NodeTrouble, Peers, Plan
 from bench.trial import Trial
-from bench.workload.spec import PRESETS, Workload
+from bench.workload.presets import PRESETS
+from bench.workload.spec import Workload
 from protocols.node import Context, Durable, Fail, Node, Ok, on, on_batch_end, on_request, on_storage_full
 from protocols.null import family as null
 from protocols.requests import Write

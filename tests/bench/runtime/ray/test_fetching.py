@@ -13,7 +13,7 @@ import pytest
 import bench
 from bench.history.details import unpacked
 from bench.history.storage import read_history
-from bench.runtime.ray.driver import fetching, liverun
+from bench.runtime.ray.driver import collecting, fetching
 from bench.runtime.ray.driver.session import RaySession
 from bench.runtime.ray.node import generator as generator_module
 from bench.runtime.ray.node.generator import Generator
@@ -115,7 +115,7 @@ def test_no_answer_of_a_host_is_larger_than_a_piece(
         sizes.extend(len(each) for each in found.values() if isinstance(each, bytes))
         return found
 
-    monkeypatch.setattr(liverun, "answers", measured)
+    monkeypatch.setattr(collecting, "answers", measured)
     monkeypatch.setattr(fetching, "answers", measured)
     # Preloading gives a history of a known length, however fast the machine is.
     load: dict[str, Any] = {"keys": 70_000, "preload": True, "clients": 250, "duration": "300ms", "warmup": "0s"}

@@ -25,7 +25,8 @@ from bench.runtime.ray.probes.log import ClientsOrder, LogOrder
 from bench.runtime.ray.probes.precision import DelayOrder, TimerOrder
 from bench.subject.actors import floor_of
 from bench.trial import Trial
-from bench.workload.spec import PRESETS, Workload
+from bench.workload.presets import PRESETS
+from bench.workload.spec import Workload
 from protocols import requests
 from protocols.null import nodes
 

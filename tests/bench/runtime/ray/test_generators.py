@@ -20,7 +20,7 @@ from bench.history.history import COLUMNS, READ
 from bench.history.storage import finish_history
 from bench.run import run_trial
 from bench.runtime.ray.driver.clocks import Clocks
-from bench.runtime.ray.driver.liverun import bound_by_generator, whole_load
+from bench.runtime.ray.driver.measured import bound_by_generator, whole_load
 from bench.runtime.ray.driver.offsets import DRIFT, Exchange
 from bench.runtime.ray.driver.recorders import Recorders
 from bench.runtime.ray.driver.session import RaySession

@@ -17,8 +17,8 @@ from bench.faults.spec import Crash, FullDisk, Nemesis, Partition, Pause, PowerL
 from bench.history import OK
 from bench.history.history import READ
 from bench.run import run_trial
+from bench.runtime.ray.driver import collecting, supervisor
 from bench.runtime.ray.driver import liverun as liverun_module
-from bench.runtime.ray.driver import supervisor
 from bench.runtime.ray.driver.session import RaySession
 from bench.trial import Trial
 from bench.workload.spec import Workload
@@ -182,6 +182,7 @@ def test_a_full_disk_crashes_nobodys_protocol(ray_session: RaySession) -> None:
 def impatient(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(supervisor, "ANSWER_S", 1.5)
     monkeypatch.setattr(liverun_module, "ANSWER_S", 1.5)
+    monkeypatch.setattr(collecting, "ANSWER_S", 1.5)
     monkeypatch.setattr(liverun_module, "PROBE_MARGIN_S", 0.5)
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from bench.faults.notation import parse_fault
-from bench.runtime.ray.driver.liverun import spares_for
+from bench.runtime.ray.driver.spares import spares_for
 
 
 @pytest.mark.parametrize("nodes", [3, 9, 11, 21, 101])

@@ -21,28 +21,16 @@ from ...runtime import receiving
 from ...runtime.ray.machine.bootstrap import code_folder
 from ..declared.roles import found
 from ..declared.system import Declared
-from .machines import CREATE_S
+from ..processes.machines import CREATE_S, Machines, Supplied
+from ..registry import description_of
 
 if TYPE_CHECKING:
     from ...runtime.ray.workers.shipping import Place
     from ..declared.description import Description
     from ..declared.roles import Program
-    from .machines import Machines
 
 SEND_S = 600.0
 """Seconds in which a build must reach a machine."""
-
-
-class Supplied(NamedTuple):
-    """What one machine has.
-
-    Attributes:
-        paths: the path of each program or file on the driver's machine -> its path there.
-        version: of the system there.
-    """
-
-    paths: dict[str, str]
-    version: str
 
 
 class Installed(NamedTuple):
@@ -97,9 +85,7 @@ def _to_install(system: Description[Any], settings: Any, nodes: int) -> list[Pro
 
 
 def _installed(system: Description[Any], settings: Any, nodes: int) -> dict[str, Installed]:
-    """The programs that this machine must have itself, by title. An adapter has none, but tells its version."""
-    if not isinstance(system, Declared):
-        return {system.name: Installed(system.name, system.version())}
+    """The programs that this machine must have itself, by title."""
     paths = {each: each.path() for each in _to_install(system, settings, nodes)}
     return {each.title: Installed(path, path and each.version()) for each, path in paths.items()}
 
@@ -118,8 +104,6 @@ def _inspect(
         os.environ["PYTHONPATH"] = os.pathsep.join(filter(None, [os.environ.get("PYTHONPATH"), *paths]))
     theirs = {}
     if name:
-        from ..registry import description_of
-
         system = description_of(name)
         theirs = _installed(system, system.settings(**given), nodes)
     return theirs, sys.executable, {source.file: str(source.path) for source in sources.SENT}
