@@ -12,7 +12,7 @@ A distribution names them in its ``pyproject.toml``::
     hot = "mychain.loads:hot"         # a bench.workload.spec.Workload, or a function without arguments that makes one
 
     [project.entry-points."quorumbench.systems"]
-    mydb = "mychain.server:MyDb"      # a Declared of bench.systems.declared
+    mydb = "mychain.server:MY_DB"     # a Declared of bench.systems.declared
 
 Nothing of them is imported until its name is used (or everything is listed), and one that is broken breaks nothing but
 the commands that name it. What quorumbench brings itself cannot be replaced. Their sources are sent to a cluster's

@@ -373,6 +373,11 @@ class Family:
         if self.client_config is Parameters:
             object.__setattr__(self, "client_config", declared_config(self.client))
 
+    @property
+    def has_nodes(self) -> bool:
+        """Whether it has node classes. That of a real system has none, because real servers do its work."""
+        return self.server is not Node
+
     def own_audits(self) -> list[Audit]:
         """Fresh audits. A plug-in that replaces a role of a built-in family does not inherit those of that family,
         because they read private fields of the built-in roles."""

@@ -13,7 +13,6 @@ from ..checkers.verdict import Verdict, inapplicable
 from ..faults.nemesis import generate
 from ..faults.spec import ClockJump, LoseDisk
 from ..faults.targets import aims_at_a_role
-from ..plugins import protocol_names
 from ..workload.loads import kind_of
 from ..workload.loads import promised as models_of
 from . import Trial
@@ -137,7 +136,7 @@ def stated(trial: Trial, family: Family) -> tuple[str, ...]:
     own = () if family.stated is None else family.stated(_configs(trial, family)[0])
     if family.sized is not None and (size := family.sized(_configs(trial, family)[0], trial.nodes)):
         own = (*own, size)
-    if family.leader is None and trial.protocol in protocol_names() and any(map(aims_at_a_role, trial.faults)):
+    if family.leader is None and family.has_nodes and any(map(aims_at_a_role, trial.faults)):
         return (*own, f"{trial.protocol} names no leader, so 'leader' or 'follower' in a fault is a random server.")
     return own
 

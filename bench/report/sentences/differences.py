@@ -97,6 +97,8 @@ def _client(trial: Trial) -> str:
     """The module of the most basic class of its client, in which the rule for retries is written."""
     if (family := family_of(trial)) is None:
         return trial.protocol
+    if not family.has_nodes:  # the clients of all real systems share one router
+        return "bench.systems.declared.router"
     if issubclass(family.client, RetryingClient):  # it hosts a caller
         return Caller.__module__
     shared = {each.__module__ for each in (*Node.__mro__, Generic)}

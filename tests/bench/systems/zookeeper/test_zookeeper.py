@@ -8,12 +8,12 @@ from typing import Any
 import msgspec
 import pytest
 
-from bench.cli.execute import _of_system
 from bench.errors import UsageError
 from bench.faults.notation import parse_fault
 from bench.network.latency import Constant
 from bench.run import prepare, run_trial
 from bench.runtime.ray.machine.alarm import Alarm
+from bench.subject import subject_of
 from bench.systems.declared.description import Surroundings
 from bench.systems.interface import Refused
 from bench.systems.proxy.links import Links
@@ -60,8 +60,8 @@ def test_a_session_that_a_stock_server_would_clamp_gets_a_note(
     params: dict[str, Any], limit: str, granted: str
 ) -> None:
     trial = Trial(protocol="zookeeper", runtime="ray", params=params, workload=Workload(kind="lock"))
-    assert [limit in note and note.endswith(granted) for note in _of_system(trial)] == [True] * bool(limit)
-    assert not _of_system(Trial(protocol="zookeeper", runtime="ray", params=params)), "registers need no session"
+    assert [limit in note and note.endswith(granted) for note in subject_of("zookeeper").notes(trial)] == [True] * bool(limit)
+    assert not subject_of("zookeeper").notes(Trial(protocol="zookeeper", runtime="ray", params=params)), "registers need no session"
 
 
 def test_a_member_is_called_back_through_the_proxy() -> None:
