@@ -58,7 +58,7 @@ RECOVERY = (
             ),
         ),
         caught_by=("visibility", "execution_consistency", "linearizable"),
-        seed=22,
+        seed=50,
     ),
     Mutant(
         name="promise-taken-for-acceptance",

@@ -42,7 +42,7 @@ SESSIONS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("linearizable",),
-        seed=18,
+        seed=26,
         params=_FEW,
     ),
     Mutant(
