@@ -21,7 +21,7 @@ from bench.run import run_trial
 from bench.trial import Trial
 
 VALID = replace(run_trial(Trial(protocol="null", duration=10**8))[0], trial="complete", verdict="valid")
-VOID = replace(VALID, trial="void", void_reason="the load generator was the bottleneck")
+VOID = replace(VALID, trial="void", void_reason="the load generator was the bottleneck", void_cause="generator")
 INVALID = replace(VALID, verdict="invalid")
 
 @pytest.fixture(autouse=True)

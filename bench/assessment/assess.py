@@ -31,7 +31,7 @@ from ..metrics.requests import Requests, from_the_load, requests_of
 from ..metrics.series import period_of
 from ..metrics.stages import stages
 from ..metrics.throughput import backlog_growth, throughput
-from ..metrics.timeline import time_series, timeline
+from ..metrics.timeline import timeline
 from ..metrics.utilization import LOCK, utilization
 from ..metrics.waits import client_outages, key_outage, unless_contended
 from ..network.delivered import delay_warnings
@@ -219,7 +219,6 @@ def assess(
         projection=project(record.costs),
         bias=record.bias,
         clock=_clock_report(record),
-        time_series=time_series(history, end),
         timeline=timeline(requests.history, end, 0.0 if gap is None else gap.unavailable),
         histograms=histograms(requests, client_regions(trial)),
         failures=troubles.failures(requests, record.failures, lost_with_resource(requests, trial, family)),

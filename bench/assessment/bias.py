@@ -162,9 +162,8 @@ def fullest(bias: Bias, costs: Mapping[str, NodeCost]) -> Usage | None:
 def cpu_on(machine: MachineBias, bias: Bias, costs: Mapping[str, NodeCost]) -> float:
     """Cores that the trial used on a machine during the load. One that names no nodes had them all."""
     cpu = {name: cost.load_cpu or 0.0 for name, cost in costs.items()}
-    cpu |= {f"g{number}": share for number, share in enumerate(bias.generator_cpus or [bias.generator_cpu], 1)}
-    # Older results have only the CPU time of the busiest generator.
-    used = sum(cpu.get(name, bias.generator_cpu * name.startswith("g")) for name in machine.nodes or cpu)
+    cpu |= {f"g{number}": share for number, share in enumerate(bias.generator_cpus, 1)}
+    used = sum(cpu.get(name, 0.0) for name in machine.nodes or cpu)
     return used + sum(each.cpu for each in bias.relays if each.machine == machine.name)
 
 

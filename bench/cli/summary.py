@@ -123,9 +123,7 @@ def _outage(result: Result) -> str:
     text = duration(result.unavailable_s)
     if result.unavailable_censored:
         text += " or more: it had not recovered when the load ended"
-    if result.unavailable_range_s is None and result.unavailable_resolution_s is not None:
-        text += f" (resolution {duration(result.unavailable_resolution_s)})"
-    elif supported := range_text(result, OUTAGE, duration):
+    if supported := range_text(result, OUTAGE, duration):
         text += f" ({supported})"
     recovery = result.unavailable_parts_s or result.recovery_s
     parts = [(name, getattr(recovery, name)) for name in ("detect", "elect", "commit")]

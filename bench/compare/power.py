@@ -15,7 +15,9 @@ import msgspec
 import numpy as np
 
 from ..errors import EXIT_THRESHOLD, EXIT_UNKNOWN, UsageError
+from ..metrics.waits import BRIEF
 from ..trial import Latency, Messages, Operations, Recovery, Result, Trial
+from ..units import seconds
 from .comparing import ALPHA, METRICS, Comparison, compare
 from .sides import Side, load
 
@@ -42,6 +44,7 @@ def _result(rng: np.random.Generator, seed: int, noise: float, factor: float) ->
     p50 = 0.002 * float(np.exp(noise * 0.3 * common))
     p99 = 0.010 * factor * float(np.exp(noise * (0.6 * common + 0.8 * own)))
     outage = float(max(0.0, rng.normal(0.0, 0.05)))
+    detected = outage > seconds(BRIEF)
     return Result(
         protocol="assumed",
         runtime="sim",
@@ -52,7 +55,8 @@ def _result(rng: np.random.Generator, seed: int, noise: float, factor: float) ->
         operations=Operations(ok=1000),
         throughput_ops_s=1000 * float(np.exp(-noise * 0.5 * (common + rng.normal()))),
         latency_s=Latency(p50=p50, p90=p50 * 2, p99=p99, p999=p99 * 2, max=p99 * 3),
-        unavailable_s=outage,
+        unavailable_s=outage if detected else 0.0,
+        unavailable_range_s=(outage if detected else 0.0, outage),
         recovery_s=Recovery(),
         messages=Messages(server=4000),
         messages_per_operation=4.0 * float(np.exp(0.01 * rng.normal())),

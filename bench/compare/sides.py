@@ -12,12 +12,12 @@ import msgspec
 from protocols.parameters import PER_TRIAL
 
 from ..errors import UsageError
-from ..files.text import json_text
 from ..metrics.catalog import STALENESS
 from ..results.grid import describe
 from ..results.mirror import fetched
 from ..results.result import SweepResult
 from ..results.searches import asks_capacity
+from ..results.stored_trials import read_result
 from ..stats.significance import FEWEST
 from ..summary.cells import Group
 from ..summary.metrics import Measure
@@ -93,7 +93,7 @@ def load(path: Path | str, *, by_setting: bool = False) -> Side:
 
 def _read(file: Path) -> Result:
     try:
-        return msgspec.json.decode(json_text(file), type=Result)
+        return read_result(file)
     except OSError as error:
         raise UsageError(f"{file} cannot be read: {error.strerror}") from None
     except msgspec.MsgspecError as error:

@@ -316,7 +316,6 @@ class Action(_Fault, frozen=True, tag="action"):
 
     target: str
     action: str
-    node: str = ""
 
 
 AnyFault = (

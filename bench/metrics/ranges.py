@@ -8,7 +8,7 @@ from collections.abc import Callable
 from ..trial import Result
 from ..units import seconds
 from .catalog import BACK_TO_NORMAL, CATCH_UP, CATCH_UP_CENSORED, LONGEST_OUTAGE, OUTAGE, RANGES
-from .longest_outage import is_outage, longest_outage, longest_part
+from .longest_outage import longest_outage, longest_part
 from .waits import BRIEF, TAIL
 
 
@@ -22,10 +22,7 @@ def range_of(result: Result, column: str) -> tuple[float, float] | None:
         return None
     least = most = value
     if column in (OUTAGE, LONGEST_OUTAGE):
-        if result.unavailable_range_s is not None:
-            least, most = _of_outage(result, column, *result.unavailable_range_s)
-        elif not detected(result, column):
-            least, most = 0.0, max(value, result.unavailable_resolution_s or 0.0)
+        least, most = _of_outage(result, column, *(result.unavailable_range_s or (value, value)))
     elif column == BACK_TO_NORMAL and result.fault_phases:
         most = max(value, result.fault_phases.back_to_normal_most_s or 0.0)
     if censored:
@@ -39,9 +36,9 @@ def _of_outage(result: Result, column: str, least: float, most: float) -> tuple[
         return least, most
     if (part := longest_part(result)) is not None:
         return part.least_s or part.length_s, part.length_s
-    if result.metrics_version >= 5:
+    if result.metrics_version != 4:
         return least, most
-    # Up to release 0.6.0, the ordinary wait of a client of a slow system was the upper end.
+    # In release 0.6.0, the ordinary wait of a client of a slow system was the upper end.
     wait_s = max((each.length_s for each in (result.write_outage, result.read_outage) if each), default=0.0)
     return least, max(most, wait_s if seconds(BRIEF) < wait_s <= (TAIL + 1) * (result.served_s.p90 or 0.0) else 0.0)
 
@@ -69,7 +66,10 @@ def detected(result: Result, column: str) -> bool:
     value, censored = _estimate(result, column)
     if value is None:
         return False
-    return censored or (is_outage(result, value) if column in (OUTAGE, LONGEST_OUTAGE) else value > 0)
+    if column in (OUTAGE, LONGEST_OUTAGE) and result.metrics_version < 4 and result.unavailable_range_s:
+        # Up to release 0.5.0, the column held the longest gap between answers even if that was no outage.
+        value, _ = _of_outage(result, column, *result.unavailable_range_s)
+    return censored or value > 0
 
 
 def _estimate(result: Result, column: str) -> tuple[float | None, bool]:

@@ -11,7 +11,6 @@ from numpy.typing import NDArray
 from ..history import OK, History
 from ..trial import Timeline
 from ..units import seconds
-from .latency import quantiles
 
 IntArray = NDArray[np.int64]
 
@@ -19,20 +18,6 @@ STEP, MOST_STEPS = 100_000_000, 200
 """A timeline's step is the smallest multiple of so many ns that needs no more than so many steps."""
 FINE_STEP, MOST_FINE_STEPS = 10_000_000, 1000
 """The same limits where that step would hide the trial's outage."""
-
-
-def time_series(history: History, load_end: int) -> tuple[tuple[float, int, float | None], ...]:
-    """(second, ok operations completed in it, p99 of their response in s) for each second of the load, warm-up too.
-
-    Only of operations that were answered: where others were not, the count falls, not the p99.
-    """
-    rows = (history.outcome == OK) & (history.completed >= 0) & (history.completed <= load_end)
-    completed = history.completed[rows]
-    response = (completed - history.intended[rows]).astype(np.int64)
-    order = np.argsort(completed, kind="stable")
-    edges = np.arange(math.ceil(seconds(load_end)) + 1) * 1_000_000_000
-    each_second = np.split(response[order], np.searchsorted(completed[order], edges))[1:-1]
-    return tuple((float(second), len(inside), quantiles(inside).p99) for second, inside in enumerate(each_second))
 
 
 def _step(load_end: int, outage_s: float) -> int:

@@ -6,7 +6,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from ..errors import UsageError
-from ..files.text import json_text
+from ..results.stored_trials import read_result
 from .trials import Run
 
 if TYPE_CHECKING:
@@ -37,7 +37,6 @@ def load(path: str | Path = "runs", *more: str | Path) -> pd.DataFrame:
     from ..results.mirror import fetched
     from ..results.store import all_columns
     from ..sweep import SweepResult
-    from ..trial import Result
 
     if more:
         return join([SweepResult.load(each).whole for each in (path, *more)]).frame()
@@ -54,7 +53,7 @@ def load(path: str | Path = "runs", *more: str | Path) -> pd.DataFrame:
     rows = []
     for file in found:
         try:
-            result = msgspec.json.decode(json_text(file), type=Result)
+            result = read_result(file)
         except msgspec.MsgspecError as error:
             raise UsageError(f"{file} is not the result of a run: {error}") from None
         rows.append({"run": file.parent.name, "nodes": result.nodes, **all_columns(result)})

@@ -15,7 +15,6 @@ from ..atomic import write_file
 from ..errors import UsageError
 from ..explanation.found import Explanation
 from ..files.stored import read_stored
-from ..files.text import json_text
 from ..limits import LimitExceeded
 from ..results.answer import Comparison
 from ..results.decision import Ruling
@@ -24,6 +23,7 @@ from ..results.grid import listed
 from ..results.hosts import hosts_of
 from ..results.result import Conclusion, Panel, SweepResult
 from ..results.store import Description, Row, left_out
+from ..results.stored_trials import read_result
 from ..subject import title_of
 from ..summary import summarize
 from ..trial import Result
@@ -124,7 +124,7 @@ def load(path: Path) -> SweepResult:
     if path.is_dir():
         return SweepResult.load(path)
     try:
-        result = msgspec.json.decode(json_text(path), type=Result)
+        result = read_result(path)
     except OSError as error:
         raise UsageError(f"{path} cannot be read: {error.strerror}") from None
     except msgspec.MsgspecError:

@@ -21,6 +21,7 @@ from ..atomic import sync, write_file
 from ..trial import Result, Trial
 from ..trial.bulk import LEAST_BYTES, Shared, with_bulk_changed, with_inputs_changed
 from . import mirror
+from .stored_trials import decode_result, decode_trial
 
 FOLDER = "bulk"
 PIECE_BYTES = 4 * limits.MIB
@@ -91,7 +92,7 @@ class BulkFiles:
         """
         limits.check_nesting(content, where)
         if not _REFERENCE.search(content):
-            result = msgspec.json.decode(content, type=Result)
+            result = decode_result(content)
             return self.shared.result(result) if len(content) >= LEAST_BYTES else result
         # A field with a reference is decoded by itself, so that a log is not read and parsed again for each row.
         fields: dict[str, Any] = _FIELDS.decode(content)
@@ -101,8 +102,11 @@ class BulkFiles:
         own: dict[str, Any] = {}
         if _REFERENCE.search(fields.get("params", b"")):
             own["params"], fields["params"] = self._field("params", fields["params"], where), {}
-        result = msgspec.json.decode(msgspec.json.encode(fields), type=Result)
-        return msgspec.structs.replace(result, spec=msgspec.structs.replace(result.spec, **referring), **own)
+
+        def with_inputs(result: Result) -> Result:
+            return msgspec.structs.replace(result, spec=msgspec.structs.replace(result.spec, **referring), **own)
+
+        return decode_result(msgspec.json.encode(fields), with_inputs)
 
     def _field(self, name: str, raw: msgspec.Raw, where: object) -> Any:
         """The value of a trial's field."""
@@ -110,7 +114,7 @@ class BulkFiles:
         if key not in self._fields:
             content = self._expanded(bytes(raw), where)
             limits.check_nesting(content, where)
-            trial = msgspec.json.decode(msgspec.json.encode({"protocol": "", name: msgspec.Raw(content)}), type=Trial)
+            trial = decode_trial(msgspec.json.encode({"protocol": "", name: msgspec.Raw(content)}))
             self._fields[key] = self.shared.part(getattr(trial, name))
         return self._fields[key]
 

@@ -140,7 +140,7 @@ def lacks(result: Result) -> list[str]:
         return []
     if not result.histograms and result.latency_s != Latency():
         parts = ["latency histograms", "reasons for failed operations", "times of elections", "slowest operations"]
-        parts += ["a fine timeline"] * (result.timeline is None)
+        parts += ["a fine timeline"] * (result.timeline is None or result.timeline.coarse)
         parts += ["a history", "logs"] * (result.runtime != "sim")
         return [f"An earlier version of quorumbench stored this trial without {listed(parts)}."]
     if result.runtime != "sim" and not result.history:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from itertools import accumulate
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -14,8 +15,9 @@ from ..history.frame import history_frame
 from ..history.storage import read_history
 from ..metrics.requests import requests_behind
 from ..subject import owner_of
-from ..trial import Result
+from ..trial import Result, Timeline
 from ..trial.regions import client_regions
+from ..units import nanoseconds
 from . import evidence
 from .store import Row
 
@@ -27,7 +29,19 @@ def same_run(stored: Result, replayed: Result) -> bool:
     """Whether a replay is the stored trial, by what does not depend on the rules by which a release measures."""
     if stored.trace_hash is not None and replayed.trace_hash is not None:
         return stored.trace_hash == replayed.trace_hash
-    return all(getattr(stored, name) == getattr(replayed, name) for name in ("events", "messages", "time_series"))
+    same_counts = stored.events == replayed.events and stored.messages == replayed.messages
+    return same_counts and _served_alike(stored.timeline, replayed.timeline)
+
+
+def _served_alike(one: Timeline | None, other: Timeline | None) -> bool:
+    """Whether equally many operations had been acknowledged at each time at which a step of both timelines ends."""
+    if one is None or other is None:
+        return True
+    first, second = (
+        {nanoseconds(each.step_s) * at: total for at, total in enumerate(accumulate(each.ok), 1)}
+        for each in (one, other)
+    )
+    return all(first[end] == second[end] for end in first.keys() & second.keys())
 
 
 def history_of(run: Path, row: Row) -> History:

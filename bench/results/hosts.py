@@ -17,8 +17,8 @@ def hosts_of(result: Result) -> tuple[MachineBias, ...]:
             MachineBias(name=host, nodes=tuple(name for name in members if members[name] == host))
             for host in sorted(set(members.values()))
         )
-    # Versions that stored no timeline stored no hosts either, so their servers may have run anywhere.
-    if result.runtime == "sim" or result.timeline is None or result.spec.existing is not None:
+    # Versions that stored only a coarse timeline stored no hosts either, so their servers may have run anywhere.
+    if result.runtime == "sim" or result.timeline is None or result.timeline.coarse or result.spec.existing is not None:
         return ()
     return (MachineBias(name=DRIVER, nodes=("g1", *(f"n{at + 1}" for at in range(result.nodes)))),)
 

@@ -20,10 +20,10 @@ from ..files.text import json_text
 from ..history import History
 from ..limits import LimitExceeded
 from ..subject import owner_of
-from ..trial import SCHEMA_VERSION, Result, Trial
-from ..trial.void import stored_cause
+from ..trial import Result, Trial
 from ..uris import is_uri, redacted
 from .files import DESCRIPTIONS
+from .stored_trials import decode_result, decode_trial
 
 if TYPE_CHECKING:
     from ..trial.record import RunRecord
@@ -44,13 +44,8 @@ class Observed(msgspec.Struct, frozen=True):
     not_applicable: dict[str, str] = {}
     happened: tuple[str, ...] | None = None
     lost_writes: Harm | None = None
-    hindrance: str | None = None
+    hindrance: str = ""
     stale_reads: Harm | None = None
-
-    @property
-    def hindered(self) -> str:
-        """:attr:`bench.trial.Result.hindrance`, also of a file that was written without it."""
-        return stored_cause(self.void_reason)[1] if self.hindrance is None else self.hindrance
 
 
 def observed(result: Result) -> Observed:
@@ -333,10 +328,8 @@ def load(name: str) -> Recorded:
         raise UsageError(f"{path} is not the JSON of a run: {error}") from None
     try:
         if '"spec"' in data:
-            result = msgspec.json.decode(data, type=Result)
-            if result.schema_version != SCHEMA_VERSION:
-                raise UsageError(f"{path} has schema version {result.schema_version}, this is {SCHEMA_VERSION}")
+            result = decode_result(data.encode())
             return Recorded(result.spec, result, path)
-        return Recorded(msgspec.json.decode(data, type=Trial), None, path)
+        return Recorded(decode_trial(data), None, path)
     except msgspec.DecodeError as error:
         raise UsageError(f"{path} is not the JSON of a run: {error}") from None

@@ -86,7 +86,7 @@ def _others_were_served(trial: Result, wait: ClientOutage, until_s: float) -> bo
 
 def _counts(trial: Result, since_s: float, until_s: float) -> tuple[int, int, int]:
     """The requests that were answered, stayed unserved, and were due in the steps that end between two times."""
-    if (timeline := trial.timeline) is None:
+    if (timeline := trial.timeline) is None or timeline.coarse:
         return 0, 0, 0
     last = math.floor(round(until_s / timeline.step_s, 6))
     steps = slice(max(0, min(last - 1, math.ceil(since_s / timeline.step_s))), last)

@@ -54,7 +54,7 @@ from .harness import (
     NodeCost,
     Projection,
 )
-from .void import VoidCause, stored_cause
+from .void import VoidCause
 
 __all__ = [
     "SCHEMA_VERSION",
@@ -339,7 +339,7 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
         queue_s: from the intended start to the client taking it up.
         unavailable_s: the longest time in which requests waited or failed and none was served: the gap between two
             answers less one mean gap, kept within ``unavailable_range_s``. 0 if no outage was detected.
-        unavailable_range_s: the least and the most that was seen of it. None up to release 0.5.0.
+        unavailable_range_s: the least and the most that was seen of it.
         unavailable_resolution_s: about the shortest outage that this trial detects. None if nothing was served.
         unavailable_censored: the system had not recovered when the load ended, and the liveness phase does not show
             when it would have: ``unavailable_s`` is what was seen of the outage, a lower bound.
@@ -388,7 +388,6 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
             that have no effect on a program or a real system; a program's metrics that were left out; the limit at
             which requests were shed.
         clock: (ray) None if all processes shared the driver's clock.
-        time_series: (second, ok operations, p99 s) from the start of the load.
         timeline: the load in at most 200 steps of at least 100 ms, or in up to 1,000 that show a shorter outage.
         histograms: the operations of ``latency_s``, by kind of operation and by the client's region.
         failures: the ``fail`` and ``info`` of ``operations`` by reason, the most frequent first.
@@ -476,7 +475,6 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
     clock: ClockReport | None = None
     bias: Bias | None = None
     projection: Projection | None = None
-    time_series: tuple[tuple[float, int, float | None], ...] = ()
     timeline: Timeline | None = None
     histograms: tuple[LatencyHistogram, ...] = ()
     failures: dict[str, int] = {}
@@ -502,12 +500,6 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
     def __post_init__(self) -> None:
         if self.not_applicable:  # msgspec also calls this when it decodes a stored result
             msgspec.structs.force_setattr(self, "checks", Checks(self.checks, self.not_applicable))
-        if self.metrics_version < 5 and self.protocol == "primary" and "ship_delay_s" not in self.spec.params:
-            without_lag = {**self.spec.params, "ship_delay_s": 0.0}  # the default up to release 0.6.0
-            msgspec.structs.force_setattr(self, "spec", msgspec.structs.replace(self.spec, params=without_lag))
-        if self.metrics_version == 1 and self.void_reason and not self.void_cause:
-            for name, value in zip(("void_cause", "hindrance"), stored_cause(self.void_reason), strict=True):
-                msgspec.structs.force_setattr(self, name, value)
 
     @property
     def harmful(self) -> bool:

@@ -37,14 +37,6 @@ class Latency(msgspec.Struct, frozen=True, kw_only=True):
     mean: float | None = None
     p95: float | None = None
 
-    def __repr__(self) -> str:
-        """As msgspec writes it, but without a missing ``mean`` or ``p95``: released signatures show an empty one."""
-        fields = msgspec.structs.asdict(self)
-        shown = (
-            f"{name}={value!r}" for name, value in fields.items() if name not in ("mean", "p95") or value is not None
-        )
-        return f"Latency({', '.join(shown)})"
-
 
 class Connecting(msgspec.Struct, frozen=True, kw_only=True):
     """Each client's first request, and those that were due before its answer. They find the leader and open a session.
@@ -119,6 +111,7 @@ class Timeline(msgspec.Struct, frozen=True, kw_only=True):
         unserved: operations that were due in it, were sent, and were never acknowledged.
         p99_s: response time of the acknowledged operations that were due in it; None without any.
         due: operations that were due in it and were sent, however they ended.
+        coarse: it comes from an early release, which stored only ``ok`` and ``p99_s`` of each second.
     """
 
     step_s: float
@@ -126,6 +119,7 @@ class Timeline(msgspec.Struct, frozen=True, kw_only=True):
     unserved: tuple[int, ...]
     p99_s: tuple[float | None, ...]
     due: tuple[int, ...] = ()
+    coarse: bool = False
 
 
 class Phase(msgspec.Struct, frozen=True, kw_only=True):
@@ -263,7 +257,7 @@ class ClientOutage(msgspec.Struct, frozen=True, kw_only=True):
         client: its name, such as ``c2``.
         censored: it had not ended with the load, so ``length_s`` is a lower bound.
         least_s: by how much it exceeded the normal latency if it is an outage, and 0 if it is an ordinary slow
-            response. None up to release 0.5.0.
+            response. None until that has been judged.
     """
 
     length_s: float

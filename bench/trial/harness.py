@@ -228,7 +228,6 @@ class Bias(msgspec.Struct, frozen=True, kw_only=True):
 
     Attributes:
         generator_lateness_p50_s, generator_lateness_p99_s, generator_lateness_max_s: sent late (open loop).
-        generator_cpu: share of one core that its process used during the load.
         shed: operations not started, because too many were in flight.
         unsent: those of ``shed`` that found no free client of a program. Latencies leave them out.
         gc_pause_max_s, gc_pause_total_s: garbage collection, of the process with the longest, and with the most.
@@ -238,8 +237,7 @@ class Bias(msgspec.Struct, frozen=True, kw_only=True):
         refused: connections to nodes' processes that did not belong to this trial.
         stale: frames from an earlier incarnation, or meant for another node.
         recording_cpu: the largest share of one core that a process spent on recording messages during the load.
-        generator_cpus: the share of one core that each generator used, from ``g1`` on; empty if only that of the
-            busiest, ``generator_cpu``, was recorded.
+        generator_cpus: the share of one core that each generator used during the load, from ``g1`` on.
         busiest_messages_s: the messages per second of the actor that sent the most during the load. Each counts twice,
             for the one that it answers or that answers it, as in the rate of the null protocol.
         multithreaded: whether each server can keep several cores busy, as most real servers can.
@@ -251,7 +249,6 @@ class Bias(msgspec.Struct, frozen=True, kw_only=True):
 
     generator_lateness_p50_s: float = 0.0
     generator_lateness_p99_s: float = 0.0
-    generator_cpu: float = 0.0
     shed: int = 0
     gc_pause_max_s: float = 0.0
     gc_pause_total_s: float = 0.0
@@ -273,6 +270,11 @@ class Bias(msgspec.Struct, frozen=True, kw_only=True):
     link_lateness_p99_s: float = 0.0
     link_lateness_max_s: float = 0.0
     relays: tuple[RelayBias, ...] = ()
+
+    @property
+    def generator_cpu(self) -> float:
+        """The share of one core that the busiest generator used."""
+        return max(self.generator_cpus, default=0.0)
 
 
 class Cpus(msgspec.Struct, frozen=True, kw_only=True):

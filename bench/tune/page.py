@@ -9,10 +9,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-import msgspec
-
 from ..checkers.harm import Harm
-from ..files.text import json_text
 from ..report.pages.first_screen import Opening
 from ..report.render import deciding, draw, write_page
 from ..report.sentences.basis import basis
@@ -23,8 +20,8 @@ from ..results import mirror
 from ..results.answer import Choice, Comparison, Metric, Source, words
 from ..results.grid import axis_title, show
 from ..results.harmed import Harmed, harm_in
+from ..results.stored_trials import read_result
 from ..stats.contest import EQUAL, UNDECIDED
-from ..trial import Result
 from ..units import plural
 from . import benchmark
 from .advice import ruled_out_by, spanned, text_of
@@ -165,7 +162,7 @@ def _violations(folder: Path, result: StudyResult) -> list[tuple[str, str]]:
     """(what broke, the command that replays it) of the first trials that violated a safety property."""
     listed = []
     for file in sorted((folder / "violations").glob("*.json"))[:MOST_BROKEN] if result.violations else ():
-        found = msgspec.json.decode(json_text(file), type=Result)
+        found = read_result(file)
         reasons = [f"{each.name.replace('_', ' ')}: {each.reason}".rstrip(": ") for each in found.violations]
         listed.append((f"Seed {found.seed}. {'; '.join(reasons)}", f"bench replay {shlex.quote(str(file))}"))
     return listed

@@ -108,7 +108,7 @@ def ours(checkout: Path, build: Path, writes: float, seconds: int, folder: Path)
     rate, bias = result["throughput_ops_s"], result["bias"]
     relays = sum(each["cpu"] for each in bias["relays"])
     servers = sum(each["load_cpu"] for each in result["costs"].values())
-    return Measured(rate, bias["generator_cpu"] / rate, relays / rate, servers / rate)
+    return Measured(rate, max(bias["generator_cpus"]) / rate, relays / rate, servers / rate)
 
 
 def main() -> None:

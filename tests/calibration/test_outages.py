@@ -12,6 +12,7 @@ from bench.metrics.catalog import BACK_TO_NORMAL, LONGEST_OUTAGE, OUTAGE
 from bench.metrics.ranges import detected, range_of
 from bench.results.figure import figure_of
 from bench.results.store import flat
+from tests.bench.results.earlier import stored_earlier
 
 from .systems import SIMULATED, run
 
@@ -37,8 +38,8 @@ def test_an_outage_without_an_end_has_no_upper_end() -> None:
 
 def test_a_stored_trial_keeps_its_reading() -> None:
     """Without a fault, a gap of under 100 ms was a slow response."""
-    older = replace(SIMULATED.run(rate=100, duration=1), metrics_version=3, unavailable_range_s=None)
-    brief, long = (replace(older, unavailable_s=each, unavailable_resolution_s=0.05) for each in (0.08, 0.2))
+    older = replace(SIMULATED.run(rate=100, duration=1), unavailable_resolution_s=0.05)
+    brief, long = (stored_earlier(older, metrics_version=3, unavailable_s=each) for each in (0.08, 0.2))
     assert (detected(brief, OUTAGE), range_of(brief, OUTAGE)) == (False, (0, 0.08))
     assert (detected(long, OUTAGE), range_of(long, OUTAGE)) == (True, None)
 

@@ -18,11 +18,12 @@ from ...checkers.harm import Harms, total
 from ...checkers.table import model_named
 from ...checkers.verdict import Verdict, Word, merge
 from ...errors import UsageError
-from ...files.text import json_text
+from ...files.stored import read_stored
 from ...history import History
 from ...history.emitted import STORED, Events
 from ...history.readers import read
 from ...results import single_runs
+from ...results.stored_trials import upgrade_observed
 from ...subject import subject_of
 from ...trial import Result, Trial, claims
 
@@ -92,7 +93,7 @@ class StoredRun:
             return single_runs.observed(self.result)
         path = self.folder / single_runs.OBSERVED
         try:
-            return msgspec.json.decode(json_text(path), type=single_runs.Observed) if path.is_file() else None
+            return read_stored(path, single_runs.Observed, upgrade_observed) if path.is_file() else None
         except msgspec.DecodeError as error:
             raise UsageError(f"{path} is not what a run wrote: {error}") from None
 
@@ -114,7 +115,7 @@ class StoredRun:
             # The run left out the reads that only its repair answered, which the history does not mark.
             harm = total([harm | {"stale_reads": stale}])
         if self.observed is not None:
-            harm = machine.without_unarrived(harm, bool(self.observed.hindered), by_name(self.observed.checks))
+            harm = machine.without_unarrived(harm, bool(self.observed.hindrance), by_name(self.observed.checks))
         return harm, claims.allowed_because(self.trial, self.family, harm, self.happened)
 
     def recheck(self, budget_s: float) -> Rechecked:
@@ -123,7 +124,7 @@ class StoredRun:
         models = claims.promised(self.trial, self.family, self.happened)
         if self.observed is not None and not (self.folder / STORED).is_file():  # then the record has to speak for them
             models = tuple(model for model in models if model_named(model).kind != "events")
-        hindrance = "" if self.observed is None else self.observed.hindered
+        hindrance = "" if self.observed is None else self.observed.hindrance
         by_model = {model: machine.excuse(self._judged(model, budget_s), hindrance) for model in models}
         if self.observed is None:
             unproven = vacuous(self.history, self.family, self.trial.workload) or ""

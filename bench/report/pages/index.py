@@ -21,7 +21,8 @@ from ...results.files import report_damage
 from ...results.harmed import Harmed
 from ...results.single_runs import RESULT, TRIAL, is_run
 from ...results.store import TRIALS_OF_PART, Description, RunFolder
-from ...trial import Result, Trial
+from ...results.stored_trials import decode_trial, read_result
+from ...trial import Trial
 from ...units import plural
 from ..sentences import single_trial
 from ..tables.model import totals_of
@@ -152,7 +153,7 @@ def entry(folder: Path) -> Entry:
     if (folder / ANSWER).is_file():
         return _answer(folder)
     if (folder / RESULT).is_file():
-        result = msgspec.json.decode(json_text(folder / RESULT), type=Result)
+        result = read_result(folder / RESULT)
         harmed, first = Harmed.of([result]), headline(result)
         badges = harmed.badges() if result.error is None and result.trial == "complete" else totals_of([result])[1:]
         return Entry(
@@ -166,7 +167,7 @@ def entry(folder: Path) -> Entry:
             caveat=_caveat(result.verdict, harmed),
             harm=_harm(harmed),
         )
-    trial = msgspec.json.decode(json_text(folder / TRIAL), type=Trial)
+    trial = decode_trial(json_text(folder / TRIAL))
     return Entry(
         folder.name,
         when=_changed(folder),

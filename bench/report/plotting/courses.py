@@ -58,11 +58,8 @@ class Course:
 
 
 def timeline_of(trial: Result) -> Timeline:
-    """A trial's timeline. Those of earlier versions may have only whole seconds."""
-    whole = trial.time_series[: int(trial.duration_s)]
-    return trial.timeline or Timeline(
-        step_s=1.0, ok=tuple(ok for _, ok, _ in whole), unserved=(0,) * len(whole), p99_s=tuple(p for *_, p in whole)
-    )
+    """A trial's timeline, which is empty if the trial has none."""
+    return trial.timeline or Timeline(step_s=1.0, ok=(), unserved=(), p99_s=())
 
 
 def faults_of(trial: Result) -> list[FaultRecord]:

@@ -63,7 +63,6 @@ def test_a_good_run_is_complete_and_valid_with_every_figure() -> None:
     assert result.messages_per_operation == 3
     assert result.coverage == {"elected": 2}
     assert result.leader_changes == 1
-    assert result.time_series[0] == (0.0, 100, 0.0)
     assert result.provenance == {"code_version": "x"}
     assert msgspec.json.decode(msgspec.json.encode(result), type=Result) == result
 
@@ -222,7 +221,7 @@ def test_a_generator_that_could_not_keep_up_makes_the_run_void() -> None:
 
 
 def test_a_closed_loop_that_the_generator_limits_is_marked() -> None:
-    busy = Bias(generator_cpu=0.97)
+    busy = Bias(generator_cpus=(0.97,))
     trial = msgspec.structs.replace(TRIAL, workload=Workload())
     result = judge(run(bound_by_generator="its CPU was busy 97% of the time", bias=busy), trial)
     assert result.trial == "complete"

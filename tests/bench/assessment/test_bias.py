@@ -30,7 +30,6 @@ def machine(**changes: Any) -> MachineBias:
 @pytest.mark.parametrize(
     ("field", "fine", "doubtful"),
     [
-        ("generator_cpu", 0.69, 0.71),
         ("generator_lateness_p99_s", 0.00019, 0.00021),
         ("shed", 0, 1),
         ("gc_pause_max_s", 0.0099, 0.0101),
@@ -44,6 +43,11 @@ def test_each_threshold(field: str, fine: float, doubtful: float) -> None:
     assert subjects(live(Bias(**{field: doubtful}))) == [field]
 
 
+def test_the_busiest_generator_counts() -> None:
+    assert subjects(live(Bias(generator_cpus=(0.1, 0.69)))) == []
+    assert subjects(live(Bias(generator_cpus=(0.1, 0.71)))) == ["generator_cpu"]
+
+
 def test_what_the_machine_does() -> None:
     assert subjects(live(Bias(machines=(machine(), machine(throttled_periods=0, throttled_s=0.0))))) == []
     found = doubts(live(Bias(machines=(machine(throttled_periods=3, throttled_s=0.25),))))
@@ -54,7 +58,7 @@ def test_what_the_machine_does() -> None:
 
 
 def test_a_machine_is_the_limit_when_its_cores_are_used_up_together() -> None:
-    bias = Bias(generator_cpu=0.5, machines=(machine(cores=2),))
+    bias = Bias(generator_cpus=(0.5,), machines=(machine(cores=2),))
     assert subjects(live(bias, costs={name: NodeCost(load_cpu=0.35) for name in ("n1", "n2", "n3")})) == []
     assert subjects(live(bias, costs={name: NodeCost(load_cpu=0.4) for name in ("n1", "n2", "n3")})) == ["cpu"]
 

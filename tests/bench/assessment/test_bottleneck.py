@@ -43,7 +43,6 @@ def measured(cpu: Mapping[str, float], machines: Sequence[tuple[int, str]] = (),
     """A trial whose nodes and generators used so many cores, on machines given as (cores, names of processes)."""
     generators = tuple(used for name, used in cpu.items() if name.startswith("g"))
     bias = Bias(
-        generator_cpu=max(generators),
         generator_cpus=generators,
         machines=tuple(
             MachineBias(name=f"10.0.0.{number}", cores=cores, nodes=tuple(names.split()))

@@ -28,7 +28,7 @@ from .test_assess import TRIAL, judge, run
 DEAD = Verdict(name="liveness", verdict="invalid", reason="8 of 8 clients were not served")
 STARVED = Bias(generator_lateness_p50_s=0.05)
 LATE_TIMERS = Bias(timer_lateness_p99_s=0.4)
-TWO_CORES = Bias(generator_cpu=0.3, machines=(MachineBias(name="here", cores=2),))
+TWO_CORES = Bias(generator_cpus=(0.3,), machines=(MachineBias(name="here", cores=2),))
 BUSY = {name: NodeCost(load_cpu=0.5) for name in ("n1", "n2", "n3")}
 
 
@@ -101,11 +101,12 @@ def test_a_message_that_has_not_arrived_is_excused_but_an_invented_one_is_not(
 def test_a_sweep_says_why_and_resuming_repeats_what_the_machine_made_void(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    reason = judge(run(verdicts=[DEAD], bias=STARVED)).void_reason
-    own_load = msgspec.structs.replace(STARVED, generator_cpu=0.99)
+    starved = judge(run(verdicts=[DEAD], bias=STARVED))
+    reason = starved.void_reason
+    own_load = msgspec.structs.replace(STARVED, generator_cpus=(0.99,))
     changes: dict[int, dict[str, Any]] = {
-        1: {"bias": STARVED, "void_reason": reason},
-        2: {"bias": own_load, "void_reason": "the load generator was the bottleneck"},
+        1: {"bias": STARVED, "void_reason": reason, "void_cause": "slow machine", "hindrance": starved.hindrance},
+        2: {"bias": own_load, "void_reason": "the load generator was the bottleneck", "void_cause": "generator"},
         3: {"bias": Bias(), "void_reason": "a scheduled fault did not fire"},
     }
 

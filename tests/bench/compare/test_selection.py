@@ -94,7 +94,8 @@ def test_a_clearly_longer_outage_does_not_pass_because_the_ranges_overlap() -> N
 def test_an_outage_in_two_trials_of_three_is_new_only_if_its_wait_is(earlier_wait_s: float, new: bool) -> None:
     def side(wait_s: float, *outages_s: float) -> Side:
         calm = changed(TRIALS[0], served_s=changed(TRIALS[0].latency_s, max=wait_s), unavailable_resolution_s=0.05)
-        return Side("side", {"cell": tuple(changed(calm, unavailable_s=each) for each in outages_s)})
+        trials = (changed(calm, unavailable_s=each, unavailable_range_s=(each, each or 0.05)) for each in outages_s)
+        return Side("side", {"cell": tuple(trials)})
 
     before, after = side(earlier_wait_s, 0, 0, 0), side(0.3, 0, 0.3, 0.3)
     assert bool(compare(before, after).regressions) == new

@@ -13,6 +13,7 @@ from bench.metrics.terms import versions_differ
 from bench.results.store import all_columns, metrics
 from bench.summary.metrics import column_of, measure
 from bench.trial import METRICS_VERSION, Result
+from tests.bench.results.earlier import stored_earlier
 
 
 @pytest.fixture(scope="module")
@@ -46,14 +47,8 @@ def test_of_an_undeclared_metric_only_its_ending_is_read() -> None:
     assert metric_of("node.p99_s").title == "node.p99"
 
 
-def stored_by_an_older_release(result: Result, **fields: object) -> Result:
-    known = msgspec.to_builtins(result) | fields
-    del known["metrics_version"]
-    return msgspec.json.decode(msgspec.json.encode(known), type=Result)
-
-
 def test_trials_of_older_rules_are_not_compared_in_silence(result: Result) -> None:
-    older = stored_by_an_older_release(result)
+    older = stored_earlier(result)
     assert (older.metrics_version, result.metrics_version) == (1, METRICS_VERSION)
     assert versions_differ([older, older]) == versions_differ([result]) == []
     assert len(versions_differ([older, result])) == 1
@@ -62,6 +57,6 @@ def test_trials_of_older_rules_are_not_compared_in_silence(result: Result) -> No
 
 def test_the_cause_of_an_older_void_trial_is_known(result: Result) -> None:
     hindrance = "the machine was too slow (late timers)"
-    older = stored_by_an_older_release(result, void_reason=f"{hindrance}, so liveness could not be decided")
+    older = stored_earlier(result, void_reason=f"{hindrance}, so liveness could not be decided")
     assert (older.void_cause, older.hindrance) == ("slow machine", hindrance)
     assert msgspec.structs.replace(result, void_reason="the load fell short").void_cause == ""

@@ -14,7 +14,7 @@ from bench.metrics import outage
 from bench.metrics.latency import Latencies, latencies, quantiles
 from bench.metrics.requests import Requests
 from bench.metrics.throughput import throughput
-from bench.metrics.timeline import time_series, timeline
+from bench.metrics.timeline import timeline
 from bench.trial import Latency, Operations
 
 from ..histories import MS, S, history, steady
@@ -133,19 +133,6 @@ def test_the_timeline_shows_a_short_outage_and_is_bounded() -> None:
     assert (found.due, found.ok, found.unserved, found.p99_s) == ((1, 1, 1), (1, 0, 1), (0, 0, 1), (0.005, 0.15, None))
     assert len(timeline(history(rows), 3600 * S).ok) == 200
     assert latencies_of(history(rows), 0, S).served.p99 == 0.15
-
-
-def test_time_series_counts_each_second() -> None:
-    rows = steady(0, S, 100 * MS, latency=5 * MS) + steady(2 * S, 3 * S, 250 * MS, latency=7 * MS)
-    assert time_series(history(rows), 3 * S) == ((0.0, 10, 0.005), (1.0, 0, None), (2.0, 4, 0.007))
-
-
-def test_time_series_goes_by_completion_and_ends_with_the_load() -> None:
-    spans = ((0, 1500), (100, 200), (900, 1000), (1900, 2000), (1950, 2400))
-    rows = history([{"intended": at * MS, "invoked": at * MS, "completed": end * MS} for at, end in spans])
-    assert [count for _, count, _ in time_series(rows, 2 * S)] == [1, 2]
-    assert [count for _, count, _ in time_series(rows, 2200 * MS)] == [1, 2, 1]
-    assert time_series(rows, 0) == ()
 
 
 # --- unavailability -------------------------------------------------------------------------------------------------

@@ -90,7 +90,14 @@ def test_cells_in_trouble_keep_their_rows() -> None:
     served = Latency(p50=0.002, p99=0.02)
     result = swept(
         trials(1, latency_s=Latency(p50=0.003, censored=0.2), served_s=served, unavailable_censored=True),
-        trials(0, trial="void", verdict="unknown", void_reason="the load fell short: 50%", served_s=served),
+        trials(
+            0,
+            trial="void",
+            verdict="unknown",
+            void_reason="the load fell short: 50%",
+            void_cause="shortfall",
+            served_s=served,
+        ),
         [failed(LIVE, "a host was lost", {})],
     )
     assert column(result, "p99") == ["unanswered (served: 20.0 ms)", "10.0 ms", "-"]

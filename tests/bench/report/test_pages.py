@@ -146,7 +146,7 @@ def test_a_trial_over_time_shows_its_outage_and_its_fault(crashed: tuple[Path, R
     course = course_of(outcome, history)
     rate, step_s = course.values["throughput_ops_s"], course.step_s
     assert len(rate) * step_s == pytest.approx(2)
-    assert sum(rate) * step_s == pytest.approx(sum(count for _, count, _ in outcome.time_series), abs=20)
+    assert sum(rate) * step_s == pytest.approx(outcome.operations.ok, abs=20)
     assert outcome.unavailable_s is not None
     assert 0 <= outcome.unavailable_s - sum(rate[round(0.5 / step_s) :] == 0) * step_s < 2 * step_s
     html = render(folder, folder.parent / "a.html").read_text()

@@ -8,7 +8,8 @@ from pathlib import Path
 from typing import Any
 
 from bench.faults.spec import FaultRecord
-from bench.trial import Latency, Messages, Operations, Recovery, Result, Trial
+from bench.results.stored_outages import with_outage_ranges
+from bench.trial import Latency, Messages, Operations, Recovery, Result, Timeline, Trial
 
 LOG = "QUORUMBENCH_TEST_LOG"
 
@@ -31,7 +32,7 @@ def run_trial(trial: Trial, **_: Any) -> tuple[Result, None]:
 
 
 def result(spec: Trial, unavailable: float | None = None, **changes: Any) -> Result:
-    """A plausible result; unavailability depends on nodes and seed."""
+    """A plausible result; unavailability depends on nodes and seed. Its range follows from the other fields."""
     value = spec.nodes / 10 + spec.seed / 1000 if unavailable is None else unavailable
     fields: dict[str, Any] = {
         "protocol": spec.protocol,
@@ -54,8 +55,8 @@ def result(spec: Trial, unavailable: float | None = None, **changes: Any) -> Res
         "leader_changes": 1,
         "leader_hit": True,
         "faults": (FaultRecord(kind="crash", targets=("n1",), start=10**9, end=2 * 10**9, detail="crash leader"),),
-        "time_series": ((0.0, 100, 0.01), (1.0, 0, None), (2.0, 100, 0.02)),
+        "timeline": Timeline(step_s=1.0, ok=(100, 0, 100), unserved=(0, 0, 0), p99_s=(0.01, None, 0.02), coarse=True),
         "took_s": 0.01,
         "spec": spec,
     }
-    return Result(**(fields | changes))
+    return with_outage_ranges(Result(**(fields | changes)))

@@ -45,7 +45,7 @@ def modelled(trial: Trial, cpus: int) -> Result:
         faults=(),
         throughput_ops_s=served,
         overloaded=asked > served,
-        bias=Bias(generator_cpu=busy, machines=(MachineBias(name="10.0.0.1", cores=cpus),)),
+        bias=Bias(generator_cpus=(busy,), machines=(MachineBias(name="10.0.0.1", cores=cpus),)),
         costs={"n1": NodeCost(load_cpu=served / SERVER_OPS)},
         cpus=Cpus(processes=3 + len(parts), reserved=3 + len(parts), cluster=cpus),
         **void,
@@ -149,7 +149,7 @@ def test_a_generator_is_added_only_if_the_busiest_gets_fewer_clients(now: int, c
 
 
 def test_the_generators_of_real_servers_need_cores_on_the_machine_of_the_sweep() -> None:
-    busy = Bias(generator_cpu=1.0)
+    busy = Bias(generator_cpus=(1.0,))
     local = fake.result(Trial(protocol="etcd", runtime="ray"), bias=busy, costs={"n1": NodeCost(load_cpu=2.5)})
     assert [more_generators(local, cores, given=False).number for cores in (2, 4, 5, 64)] == [1, 1, 2, 2]
     for cores, number in ((1, 1), (2, 2)):

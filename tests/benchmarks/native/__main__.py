@@ -107,7 +107,7 @@ def ours(contest: Contest, row: Row, seconds: int, more: Sequence[str]) -> Measu
         history = read_history(next(Path(folder).glob(f"runs/*/{result['history']}")))
     duration_s = contest.warmup_s + seconds
     count = int(((history.outcome == OK) & (history.invoked < duration_s * 1e9)).sum())  # without the final reads
-    client_s = result["bias"]["generator_cpu"] * duration_s * (result["spec"]["generators"] or 1)
+    client_s = max(result["bias"]["generator_cpus"]) * duration_s * (result["spec"]["generators"] or 1)
     server_s = sum(cost["cpu_s"] for cost in result["costs"].values())
     return Measured(told, result["throughput_ops_s"], client_s / count, server_s / count)
 

@@ -79,7 +79,6 @@ def bias_of(load: LoadReport, reports: Mapping[str, HostReport], length: int = 0
         generator_lateness_p50_s=quantile(load.lateness, 0.5),
         generator_lateness_p99_s=quantile(load.lateness, 0.99),
         generator_lateness_max_s=quantile(load.lateness, 1.0),
-        generator_cpu=load.cpu,
         shed=load.shed + load.unsent,
         unsent=load.unsent,
         gc_pause_max_s=max((report.gc_pause for report in reports.values()), default=0) / 1e9,

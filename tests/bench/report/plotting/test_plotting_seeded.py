@@ -51,7 +51,7 @@ OUTCOMES: tuple[dict[str, Any], ...] = (
     {"harm": {"stale_reads": Harm(count=1, of=10)}},
     {"figures": {"lag_s": 0.0}},
     {"figures": {"lag_s": -2.0}},
-    {"throughput_ops_s": 0.0, "histograms": (), "timeline": None, "time_series": ()},
+    {"throughput_ops_s": 0.0, "histograms": (), "timeline": None},
     {"runtime": "ray"},
 )
 

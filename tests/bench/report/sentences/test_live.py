@@ -50,7 +50,7 @@ def outcome(rate: float | None = 100.0, **changes: Any) -> Result:
         "floor": FLOOR,
         "costs": COSTS,
         "projection": Projection(node="n1", cpu_ops_s=50_000.0, sync_node="n1", sync_ops_s=25_000.0),
-        "bias": Bias(generator_cpu=0.9, generator_lateness_p99_s=0.0031, machines=(MEMORY, DISK)),
+        "bias": Bias(generator_cpus=(0.9,), generator_lateness_p99_s=0.0031, machines=(MEMORY, DISK)),
     }
     return result(trial, **(fields | changes))
 
@@ -161,7 +161,7 @@ def test_what_is_beyond_its_threshold_is_marked() -> None:
 
 
 def test_many_trials_are_counted() -> None:
-    calm = Bias(generator_cpu=0.1, machines=(DISK,))
+    calm = Bias(generator_cpus=(0.1,), machines=(DISK,))
     rows = sweep(outcome(), *(outcome(seed=seed, bias=calm) for seed in range(2, 6))).rows
     assert named(warnings.bias_table(rows))["generator CPU"][:3] == [
         "10.0%",

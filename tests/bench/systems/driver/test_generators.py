@@ -91,7 +91,7 @@ def test_each_generator_delays_and_cuts_the_links_of_its_own_clients(name: str) 
     network = Network(client_latency=Constant(5_000_000))
     result, record = run_trial(trial(name, *faults, seconds=3, generators=2, network=network))
     assert result.verdict == "valid", result.void_reason
-    assert len(result.bias.generator_cpus) == 2 and max(result.bias.generator_cpus) == result.bias.generator_cpu
+    assert len(result.bias.generator_cpus) == 2 and all(result.bias.generator_cpus)
     done = record.history.take(record.history.outcome == OK)
     assert (done.completed - done.invoked).min() >= 10_000_000
     start, end = max(fault.start for fault in record.faults), 1_500_000_000

@@ -6,18 +6,17 @@ import subprocess
 import sys
 from typing import Any
 
-import msgspec
 import pytest
 
 from bench.checkers import harm
 from bench.errors import UsageError
-from bench.trial import Result
 from bench.trial.params import build_configs
 from protocols.node import Durable, LogImage
 from protocols.replication.primary.cluster import ServerConfig, derive, family
 from protocols.replication.primary.cluster.log import Log
 from protocols.replication.primary.cluster.messages import UNRELATED, Entry, Image
 from protocols.replication.primary.cluster.promises import allows
+from tests.bench.results.earlier import stored_earlier
 
 from .trials import UNIQUE, lost, run
 
@@ -115,9 +114,9 @@ def test_a_synchronous_commit_has_no_lag_by_default() -> None:
 
 
 def test_a_stored_trial_keeps_the_lag_that_it_had() -> None:
-    stored = msgspec.to_builtins(run({"sync_replicas": 0}, CRASH))
-    assert "ship_delay_s" not in msgspec.convert(stored, Result).spec.params
-    assert msgspec.convert(stored | {"metrics_version": 4}, Result).spec.params["ship_delay_s"] == 0
+    result = run({"sync_replicas": 0}, CRASH)
+    assert "ship_delay_s" not in stored_earlier(result, metrics_version=5).spec.params
+    assert stored_earlier(result, metrics_version=4).spec.params["ship_delay_s"] == 0
 
 
 def test_strict_patroni_goes_on_with_the_standby_that_is_left() -> None:

@@ -1,0 +1,108 @@
+"""The one reader of stored results and trials, wherever they lie. It upgrades those of earlier releases.
+
+The names, phrases and numbers here describe stored files, so they stay as they are when today's change.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+import msgspec
+from msgspec.structs import replace
+
+from ..files.stored import upgraded
+from ..files.text import json_text
+from ..trial import SCHEMA_VERSION, Result, Trial
+from .stored_outages import with_outage_ranges
+
+_EARLIER = b'"time_series"'
+"""Every release up to 0.6.0 stored this field, and no later one does."""
+_VOID_CAUSES = {
+    "the load fell short": "shortfall",
+    "the load generator was the bottleneck": "generator",
+    "the machine was too slow": "slow machine",
+    "the machine's disk was full": "full disk",
+}
+"""Up to release 0.3.0, only the beginning of ``void_reason`` said why a trial was void."""
+
+
+def read_result(file: Path) -> Result:
+    """Read the JSON file of a result.
+
+    Raises:
+        OSError: it cannot be read.
+        UsageError: it is in no known encoding, or beyond a limit.
+        msgspec.MsgspecError: it holds no result.
+    """
+    return decode_result(json_text(file).encode())
+
+
+def decode_result(content: bytes, with_inputs: Callable[[Result], Result] = lambda result: result) -> Result:
+    """Decode a stored result. ``with_inputs`` adds the parts of its trial that were stored apart from it.
+
+    Raises:
+        msgspec.MsgspecError: it is no result, or has a schema that this release does not know.
+    """
+    stored = msgspec.json.decode(content) if _EARLIER in content else None
+    if isinstance(stored, dict) and "time_series" in stored:
+        result = with_outage_ranges(_with_former_defaults(with_inputs(upgraded(stored, Result, _upgrade_result))))
+    else:
+        result = with_inputs(msgspec.json.decode(content, type=Result))
+    if result.schema_version != SCHEMA_VERSION:
+        raise msgspec.ValidationError(f"it has schema version {result.schema_version}, this is {SCHEMA_VERSION}")
+    return result
+
+
+def decode_trial(content: bytes | str) -> Trial:
+    """Decode a stored trial.
+
+    Raises:
+        msgspec.MsgspecError: it is no trial.
+    """
+    return upgraded(msgspec.json.decode(content), Trial, _upgrade_trial)
+
+
+def _upgrade_trial(stored: dict[str, Any]) -> None:
+    for fault in stored.get("faults", ()):
+        if fault.get("type") == "action":  # up to release 0.6.0, it had the fields of a change of members
+            fault.pop("node", None)
+
+
+def _upgrade_result(stored: dict[str, Any]) -> None:
+    _upgrade_trial(stored["spec"])
+    if stored.get("timeline") is None:
+        stored["timeline"] = _coarse_timeline(stored["time_series"][: int(stored["duration_s"])])
+    if (bias := stored.get("bias")) and bias.get("generator_cpu") and not bias.get("generator_cpus"):
+        # Only the share of the busiest generator was stored, so it stands for each.
+        names = [name for machine in bias.get("machines", ()) for name in machine.get("nodes", ())]
+        bias["generator_cpus"] = [bias["generator_cpu"]] * max(1, sum(name.startswith("g") for name in names))
+    if stored.get("metrics_version", 1) == 1 and (reason := stored.get("void_reason")) and not stored.get("void_cause"):
+        stored["void_cause"], stored["hindrance"] = _cause_and_hindrance(reason)
+
+
+def upgrade_observed(stored: dict[str, Any]) -> None:
+    """Fill in the field of ``checks.json`` that the releases up to 0.3.0 did not store."""
+    if stored.get("hindrance") is None:
+        _, stored["hindrance"] = _cause_and_hindrance(stored.get("void_reason", ""))
+
+
+def _cause_and_hindrance(reason: str) -> tuple[str, str]:
+    cause = next((cause for start, cause in _VOID_CAUSES.items() if reason.startswith(start)), "")
+    return cause, reason.rpartition(", so ")[0] if cause in ("slow machine", "full disk") else ""
+
+
+def _coarse_timeline(seconds: list[list[Any]]) -> dict[str, Any] | None:
+    """The timeline of a list of (second, acknowledged operations, p99); None if the list is empty."""
+    if not seconds:
+        return None
+    _, ok, p99_s = zip(*seconds, strict=True)
+    return {"step_s": 1.0, "ok": ok, "unserved": [0] * len(ok), "p99_s": p99_s, "coarse": True}
+
+
+def _with_former_defaults(result: Result) -> Result:
+    """Name the parameters whose default has changed since, so that a replay runs the stored trial."""
+    if result.metrics_version < 5 and result.protocol == "primary" and "ship_delay_s" not in result.spec.params:
+        return replace(result, spec=replace(result.spec, params={**result.spec.params, "ship_delay_s": 0.0}))
+    return result
