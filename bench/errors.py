@@ -56,6 +56,10 @@ class HarnessError(Exception):
         self.history = history
 
 
+class Interrupted(Exception):
+    """Ctrl-C; the text says what was kept. No ``KeyboardInterrupt``, which click would turn into a bare ``Abort``."""
+
+
 def overlong_path(error: BaseException) -> str | None:
     """One sentence if the error means that a path is longer than Linux allows; otherwise None."""
     if not isinstance(error, OSError) or error.errno != errno.ENAMETOOLONG:

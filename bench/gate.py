@@ -19,16 +19,17 @@ import msgspec
 import pytest
 
 from .checkers import harm as harms
-from .cli.command import command_of
-from .cli.summary import closing_line, print_summary
-from .cli.violation import print_violation
 from .console import Console
 from .errors import EXIT_VALID, HarnessError, UsageError, unknown_name
-from .python import Run, run_trial
 from .report.sentences.phrases import as_sentence, what_it_did
 from .report.sentences.unresolved import open_text
 from .results.store import extra
 from .run import session_alive
+from .single.summary import closing_line, print_summary
+from .single.trials import Run, run_trial
+from .single.violation import print_violation
+from .spec.command import command_of
+from .spec.scalars import Whole, plain
 from .subject import protocol_of, subject_of
 from .summary import Group, Summary
 from .summary.goals import Goal, column_in_goal, goal_of
@@ -134,7 +135,7 @@ class Gate:
         runs = []
         try:
             column, goal = _column(metric), _goal(want)
-            _check(rounds, options)
+            rounds, options = _checked(rounds, options)
             for index in range(rounds):
                 run = self._round(protocol, index, options)
                 if run.result.exit_code() != EXIT_VALID:
@@ -194,13 +195,13 @@ def judged(goal: Goal, trials: Sequence[Result]) -> tuple[Outcome, str]:
     return outcome, "\n".join(said)
 
 
-def _check(rounds: int, options: dict[str, Any]) -> None:
-    if not isinstance(rounds, int) or rounds < 1:
-        raise UsageError(f"rounds {rounds!r} is out of range: a whole number, at least 1")
-    if not isinstance(options.get("seed", 1), int):
-        raise UsageError(f"seed {options['seed']!r} is invalid: give a whole number, the seed of the first round")
+def _checked(rounds: Any, options: dict[str, Any]) -> tuple[int, dict[str, Any]]:
+    """The number of rounds, and the options with the seed of the first round as a number."""
     for name in sorted(options.keys() & {"address", "session"}):
         raise UsageError(f"{name} cannot be given, because all tests share one Ray: use pytest --quorumbench-address")
+    if "seed" in options:
+        options = options | {"seed": Whole().read(plain(options["seed"]), "seed")}
+    return Whole(least=1).read(plain(rounds), "rounds"), options
 
 
 def _column(metric: str) -> str:

@@ -17,10 +17,10 @@ import click
 
 from protocols.consensus.miniraft import raft
 
-from .cli.command import command_of
 from .errors import EXIT_USAGE, EXIT_VIOLATION, UsageError
-from .python import make_trial
 from .run import run_trial
+from .single.trials import make_trial
+from .spec.command import command_of
 from .trial import Trial
 
 STAGES = ("election", "replication", "persistence")

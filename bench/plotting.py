@@ -72,9 +72,9 @@ def plot(
     Raises:
         UsageError: an axis or a metric does not exist, or this kind of plot cannot show it.
     """
-    from .cli.plot import sweep_of
     from .report.plotting import paper
     from .report.plotting.request import request_of, requested
+    from .report.sources import load_joined
 
     if not runs:
         raise UsageError("there is nothing to plot: give the result of a sweep, or its folder")
@@ -95,7 +95,7 @@ def plot(
         y_scale=y_scale,
         labels=labels,
     )
-    figure = paper.paper_figure(requested(sweep_of(runs), request), inches)
+    figure = paper.paper_figure(requested(load_joined(runs), request), inches)
     if out is not None:
         paper.save(figure, local_path(out))
     return figure

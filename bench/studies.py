@@ -7,9 +7,6 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from .errors import unknown_name
-from .python.values import axis_values, typed_options, typed_range
-
 if TYPE_CHECKING:
     from protocols.family import Family
 
@@ -60,27 +57,24 @@ def run_study(
     Raises:
         UsageError: the study, a value or an option is invalid.
     """
-    from .cli.trial_options import OPTIONS
-    from .cli.tune_target import chosen
-    from .results.mirror import folder_for
+    from .spec.axes import Axis, axes_from
+    from .spec.keywords import of_call
+    from .spec.layers import Spec
     from .sweep.preparing import script_name, typed_name
     from .tune import StudyRun, TuneOptions, tune
+    from .tune.described import settled
     from .tune.exports import write_report
+    from .tune.scripts import study_named
 
-    for name in options:
-        if name not in (*OPTIONS, *_SEARCH):
-            raise unknown_name("option", name, [*OPTIONS, *_SEARCH])
-    folder = None if out is None else folder_for(out)
-    how = TuneOptions(want=want, runtime=runtime, address=address, out=folder, plain=True)
-    how = replace(how, decide=decide, budget_s=budget)
-    how = replace(how, settings=[f"{name}={typed_range(name, value)}" for name, value in (values or {}).items()])
-    conditions = {name: list(axis_values(name, each)) for name, each in (across or {}).items()}
-    how = replace(how, across=[f"{name}={typed_range(name, each)}" for name, each in conditions.items()])
-    how = replace(how, wait_s=wait, floor=floor, **{name: options.pop(name) for name in _SEARCH if name in options})
+    how = {name: options.pop(name) for name in _SEARCH if name in options}
+    how |= {"want": want, "runtime": runtime, "address": address, "out": out, "wait": wait, "floor": floor}
+    running = TuneOptions.read({**how, "decide": decide, "budget": budget, "plain": True})
+    trials = of_call(options, _SEARCH)
     names = study if isinstance(study, Sequence) and not isinstance(study, str) else [study]
-    declared, how, script = chosen(names, typed_options(options), how)
-    how = replace(how, script="" if script is None else typed_name(script))
-    result, folder = tune(declared, how, "" if script is None else script_name(script))
+    declared, script = study_named(names, trials)
+    running = replace(running, script="" if script is None else typed_name(script))
+    given = Spec(running, (), trials, axes_from("values", values, Axis.searched), axes_from("across", across))
+    result, folder = tune(*settled(declared, given), "" if script is None else script_name(script))
     if result.finished:
         write_report(result, folder)
     return StudyRun(result, folder)

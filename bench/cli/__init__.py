@@ -6,31 +6,17 @@ import atexit
 import gc
 import importlib
 import io
-import re
 import sys
 import time
-import traceback
 from collections.abc import Sequence
+from functools import partial
 from typing import Any
 
 import click
 
-from ..errors import (
-    EXIT_HARNESS,
-    EXIT_USAGE,
-    HarnessError,
-    ProgramError,
-    UsageError,
-    closed_pipe_exit,
-    overlong_path,
-    storage_failure,
-    unknown_name,
-)
-from ..literal import escaped_output, one_line
-from ..uris import redacted
+from ..errors import closed_pipe_exit, unknown_name
+from ..exits import exit_code
 from ..version import __version__
-
-EXIT_INTERRUPTED = 130
 
 GROUPS: dict[str, dict[str, tuple[str, str]]] = {
     "Benchmark": {
@@ -80,10 +66,6 @@ Exit codes: 0 valid, 1 violation, 2 wrong input, 3 unknown or void,
 """
 
 
-class Interrupted(Exception):
-    """Ctrl-C; the text says what was kept. No ``KeyboardInterrupt``, which click would turn into a bare ``Abort``."""
-
-
 class Bench(click.Group):
     """The verbs, and how every one of them ends."""
 
@@ -131,58 +113,7 @@ class Bench(click.Group):
             sys.stdout.reconfigure(errors="replace")
         atexit.unregister(gc.freeze)
         atexit.register(gc.freeze)  # or the interpreter ends with several collections of all that was imported
-        sys.exit(self._exit_code(args, prog_name or "bench", extra))
-
-    @escaped_output()
-    def _exit_code(self, args: Sequence[str] | None, prog_name: str, extra: dict[str, Any]) -> Any:
-        try:
-            code = super().main(args, prog_name, **extra)
-        except ProgramError as error:
-            code = _say("\n".join(map(one_line, (error.sentence, *error.lines))), EXIT_USAGE)
-        except UsageError as error:
-            code = _say(one_line(str(error)), EXIT_USAGE)
-        except click.exceptions.NoArgsIsHelpError as error:
-            click.echo(error.format_message())
-            code = EXIT_USAGE
-        except click.ClickException as error:
-            code = _say(_sentence(error), EXIT_USAGE)
-        except HarnessError as error:
-            code = _say(str(error), EXIT_HARNESS)
-        except Interrupted as error:
-            code = _say(f"interrupted: {error}", EXIT_INTERRUPTED)
-        except (KeyboardInterrupt, click.Abort):  # only the verb knows what it has stored by now
-            code = _say("interrupted", EXIT_INTERRUPTED)
-        except MemoryError:
-            code = _say("out of memory: this input is within the limits, but too large for this machine", EXIT_HARNESS)
-        except Exception as error:
-            if sentence := overlong_path(error):
-                return _say(one_line(sentence), EXIT_USAGE)
-            if sentence := storage_failure(error):
-                return _say(sentence, EXIT_HARNESS)
-            traceback.print_exc()
-            code = _say(f"the harness failed: {type(error).__name__}: {error}", EXIT_HARNESS)
-        return code or 0
-
-
-def _say(sentence: str, code: int) -> int:
-    print(f"bench: {redacted(sentence)}", file=sys.stderr)
-    return code
-
-
-def _sentence(error: click.ClickException) -> str:
-    """Click's message in the style of the others: one sentence, and where help is."""
-    message = " ".join(error.format_message().split()).rstrip(".")
-    message = message[:1].lower() + message[1:]
-    if isinstance(error, click.UsageError) and error.ctx is not None:
-        # Sweeps and studies take KEY=VALUE as it stands, so it is tried on the verbs that want an option before it.
-        stray = re.search(r"unexpected extra argument \((\w+)=(\S+)\)$", message)
-        known = [name for each in error.ctx.command.params for name in each.opts]
-        if stray and (name := f"--{stray[1].replace('_', '-')}") in known:
-            message += f": did you mean {name} {stray[2]}?"
-        elif stray and "--param" in known:
-            message += f": did you mean --param {stray[1]}={stray[2]}?"
-        message += f" (see '{error.ctx.command_path} --help')"
-    return message
+        sys.exit(exit_code(partial(super().main, args, prog_name or "bench", **extra)))
 
 
 @click.group(cls=Bench, help=HELP, context_settings={"help_option_names": ["-h", "--help"], "max_content_width": 100})

@@ -81,9 +81,9 @@ def command(
         return 0
     from ..advisor.questions import asking, catalog, describe
     from ..advisor.review.filling import fill
+    from ..errors import Interrupted
     from ..literal import print_json
     from ..sweep.executing import process_start
-    from . import Interrupted
 
     words = _as_pairs(words)
     files = [word for word in words if _is_file(word) and not catalog.path_of(word)]

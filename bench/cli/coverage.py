@@ -12,11 +12,10 @@ from typing import Any
 import click
 
 from ..atomic import write_file
-from ..errors import EXIT_UNKNOWN, EXIT_VALID, EXIT_VIOLATION, UsageError, worst_exit
+from ..errors import EXIT_UNKNOWN, EXIT_VALID, EXIT_VIOLATION, Interrupted, UsageError, worst_exit
 from ..options import option, verb
 from ..platforms import usable_cores
 from ..uris import local_path
-from . import Interrupted
 
 HELP = """Measure how well the torture (bench run --torture) tests each PROTOCOL, which may be a .py file.
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 import shlex
 import sys
 from collections.abc import Iterator, Mapping, Sequence
@@ -13,7 +12,7 @@ from typing import TYPE_CHECKING
 import msgspec
 
 from ..atomic import write_file
-from ..errors import EXIT_USAGE, HarnessError, worst_exit
+from ..errors import EXIT_USAGE, HarnessError, Interrupted, worst_exit
 from ..execution.preloads import announcement
 from ..literal import print_json
 from ..network.placement import placement
@@ -24,6 +23,11 @@ from ..results.single_runs import HISTORY, begin, encode, keep, keep_partial
 from ..run import run_trial
 from ..runtime.calibration import keep as keep_floor
 from ..runtime.conventions import is_users
+from ..single.summary import console, print_summary, verdict_line
+from ..single.violation import print_violation
+from ..spec.building import programs
+from ..spec.input_notes import input_notes
+from ..spec.trial_options import TrialOptions
 from ..subject import subject_of
 from ..trial import Result, Trial
 from ..trial.claims import caveats, stated
@@ -31,13 +35,8 @@ from ..trial.record import RunRecord
 from ..trial.remedies import notes
 from ..trial.zones import zones_across_regions
 from ..units import exact_duration, plural
-from . import Interrupted, programs
-from .build import RunOptions
 from .hunt import Found, hunt, wanted
-from .input_notes import input_notes
 from .progress import progress
-from .summary import console, print_summary, verdict_line
-from .violation import print_violation
 
 if TYPE_CHECKING:
     from ..compare import Side
@@ -51,6 +50,7 @@ class Output:
     ``baseline``: to compare with, on other machines too if ``force``; a metric may be worse by what is ``tolerated``.
     ``shrink``: a violation is made small at once. ``fail_on_harm``: a valid run that did harm exits with code 4.
     ``logs``: the log of each server of a program is printed. ``explain``: so is where the time of requests went.
+    ``notes``: about the command line, which are printed before the trial.
     """
 
     json_to: str | None = None
@@ -63,6 +63,7 @@ class Output:
     fail_on_harm: bool = False
     logs: bool = False
     explain: bool = False
+    notes: Sequence[str] = ()
 
     @property
     def json_path(self) -> Path | None:
@@ -84,21 +85,12 @@ def doubts(trial: Trial) -> Iterator[str]:
             )
 
 
-def _long(options: RunOptions) -> Iterator[str]:
-    """Durations without a unit that may have been meant in ms."""
-    for name in ("duration", "warmup", "liveness"):
-        text = getattr(options, name) or ""
-        if re.fullmatch(r"\d+", text) and int(text) >= LONG_S:
-            yield f"--{name} {text} is in seconds; milliseconds are written {text}ms"
-
-
-LONG_S = 100
 REPEATED_S = 5.0
 """A simulation of a user's protocol that took no longer is run again, to see whether it is deterministic."""
 
 
 def execute(
-    options: RunOptions,
+    options: TrialOptions,
     trial: Trial,
     output: Output,
     address: str | None,
@@ -115,8 +107,8 @@ def execute(
         derived += tuple(subject_of(trial.protocol).notes(trial))
         derived += (*programs.notes(trial), *zones_across_regions(trial, family))
         where = filter(None, [placement(trial.network, trial.nodes, trial.workload.clients)])
-        read = (*told(trial.network), *where, *input_notes(vars(options)), *run_notes(trial))
-        for doubt in (*read, *_long(options), *doubts(trial), *derived, *filter(None, [announcement([trial])])):
+        read = (*told(trial.network), *where, *input_notes(options), *run_notes(trial))
+        for doubt in (*read, *output.notes, *doubts(trial), *derived, *filter(None, [announcement([trial])])):
             console(to_stderr=True).print(f"note: {doubt}", soft_wrap=True, highlight=False)
     folder: Path | None = None
     try:
@@ -213,7 +205,7 @@ def _deliver(
     found: Found | None,
     output: Output,
     folder: Path | None,
-    options: RunOptions,
+    options: TrialOptions,
     address: str | None,
 ) -> None:
     """Write the JSON that was asked for, and show the result even if that fails."""
@@ -249,7 +241,7 @@ def _show(
     found: Found | None,
     output: Output,
     folder: Path | None,
-    options: RunOptions,
+    options: TrialOptions,
     address: str | None,
 ) -> None:
     out = console(to_stderr=output.json_to == "-")

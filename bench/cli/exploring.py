@@ -23,15 +23,16 @@ from ..hunt.shrink.untimed import Schedule, bare, play
 from ..literal import print_json
 from ..results.single_runs import RUNS
 from ..runtime.conventions import naming_the_line
+from ..single.summary import console
+from ..spec.trial_options import TrialOptions
 from ..subject import subject_of
 from ..trial import Trial
 from ..trial.mutation import find_mutant
-from ..trial.params import build_configs, parse_params
+from ..trial.params import build_configs, read_params
 from ..workload.spec import Workload
 from . import EXIT_INTERRUPTED
 from .progress import progress
 from .scenario import show_steps
-from .summary import console
 
 _PLURALS = {"crash": "crashes"}
 WHY = {
@@ -86,7 +87,7 @@ def explore(protocol: str, given: dict[str, Any], *, json_to: str | None, store:
         UsageError: the scope cannot be, or the protocol cannot be explored.
     """
     family = subject_of(protocol, given["mutant"]).family
-    typed = parse_params(family, given["param"])
+    typed = read_params(family, TrialOptions.read({"param": given["param"]}).param)
     params = dict(typed)
     if given["mutant"] is not None:
         params = {**find_mutant(subject_of(protocol).family, given["mutant"]).params, **params}

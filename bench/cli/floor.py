@@ -61,8 +61,8 @@ def command(clients: int, address: str | None, save: bool, as_json: bool) -> int
     from ..runtime.address import probe
     from ..runtime.calibration import PLACE, is_kept, keep
     from ..runtime.ray.driver.floor import measure
+    from ..single.summary import console
     from .progress import progress
-    from .summary import console
 
     require_linux("measuring the floor")
     if clients < 1:
@@ -105,9 +105,9 @@ Lines = list[tuple[str, str, str]]
 def _sections(floor: Floor) -> Iterator[tuple[str, Lines]]:
     """(heading, lines of (what, figure, remark))."""
     from ..runtime.calibration import calibrate
+    from ..single.summary import duration, number
     from ..trial import ServiceTimes
     from ..trial.harness import DISTURBING_LOAD
-    from .summary import duration, number
 
     def lateness(p50: float, p99: float) -> str:
         return f"p50 {duration(p50)}, p99 {duration(p99)}"

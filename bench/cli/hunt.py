@@ -5,7 +5,7 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Iterator
 from contextlib import closing
-from dataclasses import dataclass, fields, replace
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -16,11 +16,12 @@ from ..bundle.contents import collect
 from ..errors import HarnessError
 from ..platforms import usable_cores
 from ..run import run_trial
+from ..spec.resolving import trial_of
+from ..spec.trial_options import TrialOptions
 from ..subject import subject_of
 from ..trial import Result, Trial
 from ..trial.bulk import Shared
 from ..trial.mutation import find_mutant
-from .build import SHAPED_BY_SEED, RunOptions, build_trial
 
 if TYPE_CHECKING:
     from ..execution.executor import Executor
@@ -28,8 +29,6 @@ if TYPE_CHECKING:
 HUNT_S = 6.5
 """Seconds for which new seeds are tried: with start, diagram and summary, an answer within ten."""
 SAY_EVERY_S = 1.0
-SHAPING = SHAPED_BY_SEED
-"""Options that the full nemesis understands; with any other, a hunt varies only the seed of the trial they describe."""
 
 
 @dataclass(frozen=True)
@@ -47,9 +46,9 @@ class Found:
     scenario: Path | None = None
 
 
-def wanted(options: RunOptions) -> bool:
+def wanted(options: TrialOptions) -> bool:
     """Whether to look for a seed: a simulated mutant for which none was named."""
-    return options.mutant is not None and options.seed is None and options.runtime == "sim"
+    return options.mutant is not None and options.seed is None and options.runtime != "ray"
 
 
 def default_pool() -> Executor:
@@ -61,7 +60,7 @@ def default_pool() -> Executor:
 
 
 def hunt(
-    options: RunOptions,
+    options: TrialOptions,
     say: Callable[[str], None],
     *,
     budget_s: float = HUNT_S,
@@ -80,36 +79,35 @@ def hunt(
     Raises:
         HarnessError: a trial failed.
     """
-    shaped = any(
-        getattr(options, field.name) != field.default for field in fields(options) if field.name not in SHAPING
-    )
+    # With an option that the full nemesis would draw, a hunt varies only the seed of the trial that they describe.
+    shaped = not all(options.declared()[name].torture for name in options.given())
     options = replace(options, torture=options.torture or not shaped)
     known = _known_seed(options)
     if known > 1:
-        trial = build_trial(replace(options, seed=known))
+        trial = trial_of(replace(options, seed=known))
         result, _ = run_trial(trial)
         if result.verdict == "invalid":
             return Found(trial, (result,))
     with closing((make_pool or default_pool)()) as executor:
         tried = _search(options, say, executor, time.monotonic() + budget_s)
     scenario = None if tried[-1].verdict == "invalid" else _scenario(options)
-    return Found(build_trial(replace(options, seed=len(tried))), tuple(tried), scenario)
+    return Found(trial_of(replace(options, seed=len(tried))), tuple(tried), scenario)
 
 
-def _untouched(options: RunOptions) -> bool:
+def _untouched(options: TrialOptions) -> bool:
     """Whether the trials are the mutant's own torture trials, for which its noted seed and its scenario stand."""
-    touched = options.nodes != RunOptions.nodes or options.duration != RunOptions.duration or options.param
-    return options.torture and not touched and options.extremes is None
+    touched = options.nodes is not None or options.duration is not None or options.param
+    return bool(options.torture) and not touched and options.extremes is None
 
 
-def _known_seed(options: RunOptions) -> int:
+def _known_seed(options: TrialOptions) -> int:
     """The seed that a long search noted for this mutant (a rare one outlasts a hunt), for untouched torture trials."""
     if options.mutant is None or not _untouched(options):
         return 1
     return find_mutant(subject_of(options.protocol).family, options.mutant).seed
 
 
-def _scenario(options: RunOptions) -> Path | None:
+def _scenario(options: TrialOptions) -> Path | None:
     from ..hunt.mutant_scenarios import path_of, scenario_works  # most hunts succeed, and need not import the shrinker
 
     if options.mutant is None or not _untouched(options) or not scenario_works(options.protocol, options.mutant):
@@ -117,7 +115,7 @@ def _scenario(options: RunOptions) -> Path | None:
     return path_of(options.protocol, options.mutant)
 
 
-def _search(options: RunOptions, say: Callable[[str], None], executor: Executor, deadline: float) -> list[Result]:
+def _search(options: TrialOptions, say: Callable[[str], None], executor: Executor, deadline: float) -> list[Result]:
     """The results of the seeds from 1 on, up to the first that violates."""
     from ..execution.runner import in_order
 
@@ -127,7 +125,7 @@ def _search(options: RunOptions, say: Callable[[str], None], executor: Executor,
             if time.monotonic() - said > SAY_EVERY_S:
                 said = time.monotonic()
                 say(f"looking for a violation of {options.mutant}: seed {seed}")
-            yield msgspec.json.encode(build_trial(replace(options, seed=seed)))
+            yield msgspec.json.encode(trial_of(replace(options, seed=seed)))
             seed += 1
 
     results = []

@@ -7,16 +7,15 @@ import shlex
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from random import Random
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import click
 
 from .. import limits
 from ..errors import UsageError, unknown_name, worst_exit
 from ..options import NUMBER, option, verb
-
-if TYPE_CHECKING:
-    from .build import RunOptions
+from ..spec.trial_options import TrialOptions
+from ..units import NS_PER, nanoseconds, seconds
 
 HELP = """Test a program with the flags and the defaults of Maelstrom, and without a JVM.
 
@@ -39,7 +38,7 @@ FAULTS = {
     "pause": ("pause random", "pause minority", "pause majority", "pause servers"),
 }
 """What each kind of ``--nemesis`` draws from."""
-LIN_KV_MIX = "read=0.5,write=0.17,cas=0.33"
+LIN_KV_MIX = (("read", 0.5), ("write", 0.17), ("cas", 0.33))
 IDLE_FLAGS = ("--no-ssh", "--strict-host-key-checking", "--leave-db-running", "--logging-json")
 IDLE_OPTIONS = ("--username", "--password", "--ssh-private-key")
 """With the flags above, those that Maelstrom inherits from Jepsen, and that mean nothing without its hosts and log."""
@@ -104,9 +103,9 @@ def command(task: str, address: str | None, json_to: str | None, test_count: int
     from ..results.files import check_writable
     from ..results.single_runs import check_runs
     from ..runtime.address import probe
-    from .build import build_trial
+    from ..single.summary import console
+    from ..spec.resolving import trial_of
     from .execute import Output, execute
-    from .summary import console
 
     if task == "serve":
         raise UsageError("bench serve shows the runs of this folder in a browser")
@@ -118,7 +117,7 @@ def command(task: str, address: str | None, json_to: str | None, test_count: int
     codes: list[int] = []
     while len(codes) < test_count and not any(codes):
         options = options_of(given, seed + len(codes))
-        trial = build_trial(options)
+        trial = trial_of(options)
         check_runs()
         if output.json_path is not None:
             check_writable(output.json_path)
@@ -146,15 +145,15 @@ def notes(given: dict[str, Any], seed: int, tests: int) -> Iterator[str]:
         )
 
 
-def options_of(given: dict[str, Any], seed: int) -> RunOptions:
+def options_of(given: dict[str, Any], seed: int) -> TrialOptions:
     """The options of ``bench run`` that Maelstrom's stand for.
 
     Raises:
         UsageError: one is invalid.
     """
+    from ..network.latency import Constant, Exponential, Latency, Uniform
     from ..trial.programs import PROGRAM
     from ..workload.maelstrom import IDLE, KINDS, LIN_KV, PREFIX, RECOVERY_S, WORKLOADS
-    from .build import RunOptions
 
     workload, mean_ms = given["workload"], given["latency"]
     if workload not in WORKLOADS:
@@ -166,17 +165,22 @@ def options_of(given: dict[str, Any], seed: int) -> RunOptions:
     nodes = len(names)
     clients, is_kv = _clients(given["concurrency"], nodes), workload == LIN_KV
     has_keys = is_kv or KINDS[PREFIX + workload].keys > 1
+    mean = round(mean_ms * NS_PER["ms"])
     sent, received = given["log_net_send"], given["log_net_recv"]
     params = {
-        "failover": "false",
+        "failover": False,
         **_naming(names),
-        "request_timeout_s": f"{max(1000, 10 * mean_ms):f}ms" if is_kv else None,
+        "request_timeout_s": seconds(max(NS_PER["s"], 10 * mean)) if is_kv else None,
         "availability": _share(given["availability"]),
         "log_messages": "all" if sent and received else "sent" if sent else "received" if received else None,
         **{name: given[name] for name in ("topology", "consistency_models", "max_txn_length", "max_writes_per_key")},
     }
-    latencies = {"constant": "{0:f}ms", "uniform": "uniform(0ms, {1:f}ms)", "exponential": "exponential({0:f}ms)"}
-    return RunOptions(
+    latencies: dict[str, Latency] = {
+        "constant": Constant(mean),
+        "uniform": Uniform(0, 2 * mean),
+        "exponential": Exponential(mean),
+    }
+    return TrialOptions(
         protocol=PROGRAM,
         runtime="ray",
         bin=given["bin"],
@@ -186,17 +190,17 @@ def options_of(given: dict[str, Any], seed: int) -> RunOptions:
         log_mb=given.get("log_mb"),
         nodes=nodes,
         seed=seed,
-        duration=f"{given['time_limit']:f}s",
-        liveness=f"{max(1000 * RECOVERY_S, 10 * mean_ms):f}ms",
+        duration=nanoseconds(given["time_limit"]),
+        liveness=max(nanoseconds(RECOVERY_S), 10 * mean),
         workload=None if is_kv else workload,
         mix=LIN_KV_MIX if is_kv else None,
         keys=(given["key_count"] if has_keys else None) or (max(1, clients // (2 * nodes)) if is_kv else None),
         clients=clients,
         rate=given["rate"] or IDLE,
-        latency=latencies[given["latency_dist"]].format(mean_ms, 2 * mean_ms) if mean_ms else None,
-        client_latency="0ms" if mean_ms else None,
+        latency=latencies[given["latency_dist"]] if mean else None,
+        client_latency=Constant(0) if mean else None,
         fault=tuple(_faults(given["nemesis"], given["nemesis_interval"], given["time_limit"], nodes, seed)),
-        param=tuple(f"{name}={value}" for name, value in params.items() if value is not None),
+        param=tuple((name, value) for name, value in params.items() if value is not None),
     )
 
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -45,18 +44,6 @@ Examples:
   bench plot latest --kind time --y throughput --by region --step 500ms --x-limits 2..8
   bench plot before after --kind cdf --y outage --out outages.pdf
 """
-
-
-def sweep_of(runs: Sequence[str | Path | SweepResult]) -> SweepResult:
-    """Sweeps, or what names them, as one sweep.
-
-    Raises:
-        UsageError: one of them is neither a sweep nor a run.
-    """
-    from ..results.joined import join
-    from .report import load, source_of
-
-    return join([load(source_of(str(run))) if isinstance(run, str | Path) else run for run in runs])
 
 
 def _renaming(text: str, result: SweepResult) -> tuple[str, str]:
@@ -114,6 +101,7 @@ def command(
     from ..report.plotting.published import PICTURE, PublishedPlot
     from ..report.plotting.request import Request, requested
     from ..report.plotting.styling import Styling
+    from ..report.sources import load_joined
 
     if out is not None and publish_as is not None:
         raise UsageError("--publish-as writes the plot into the published result: leave out --out")
@@ -126,7 +114,7 @@ def command(
         values[name] = f"{values[name]},{value}" if name in values else value
     if malformed := [each for each in label if "=" not in each[1:]]:
         raise UsageError(f"--label {malformed[0]!r} is malformed: write OLD=NEW, as in raft=Raft")
-    result = sweep_of(runs)
+    result = load_joined(runs)
     labels = dict(_renaming(each, result) for each in label)
     styling = Styling(**{name: value for name, value in axes.items() if value}, labels=labels)
     request = Request(kind or "", x or "", names(y), names(by), values, statistic or "", step or "", styling)

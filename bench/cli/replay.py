@@ -45,20 +45,19 @@ def command(
     run: str, key: str | None, rerun: bool, quiet: bool, page: Path | None, start: str | None, until: str | None
 ) -> int:
     """Load, run, compare, show."""
-    from ..errors import EXIT_HARNESS, UsageError
+    from ..errors import EXIT_HARNESS, Interrupted, UsageError
     from ..hunt.scenario import is_script
     from ..results import single_runs
     from ..results.files import check_not_stored
     from ..results.mirror import shown
     from ..run import run_trial
     from ..runtime.conventions import is_users
+    from ..single.summary import console, print_summary
+    from ..single.violation import print_violation
+    from ..spec.command import command_of
     from ..subject import subject_of
-    from . import Interrupted
-    from .command import command_of
     from .progress import progress
     from .scenario import replay_script
-    from .summary import console, print_summary
-    from .violation import print_violation
 
     span = window(page, start, until)
     if page is not None:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -71,6 +70,7 @@ def command(
 ) -> int:
     """Find the run, render it, say where."""
     from ..errors import UsageError
+    from ..report.sources import load, load_joined, source_of
     from ..results import mirror, single_runs
     from ..results.files import check_not_stored
 
@@ -122,7 +122,7 @@ def command(
         click.echo(str(write_page(answer.page(answer.load(folder), folder), target)))
         return 0
     from ..report import render
-    from .command import command_of
+    from ..spec.command import command_of
 
     result = joined or load(source)
     explanation = _explanation(result) if explain else None
@@ -192,6 +192,7 @@ def _write_table(source: Path, joined: SweepResult | None, target: Path) -> Path
     from ..report.pages import answer
     from ..report.pages.first_screen import Opening
     from ..report.render import kept_in, write_page
+    from ..report.sources import load
     from ..report.tables.table_files import FORMATS
     from ..results import mirror
 
@@ -240,11 +241,12 @@ def _write_trial(source: Path, joined: SweepResult | None, key: str, out: Path |
     """Write the page of one trial, by default into the folder of its sweep."""
     from ..errors import UsageError
     from ..report.render import write_page
+    from ..report.sources import load
     from ..report.trials import alone
     from ..results import mirror, single_runs
     from ..results.keys import KEY, row_with
     from ..run import run_trial
-    from .command import command_of
+    from ..spec.command import command_of
 
     if joined is None and not (source / "sweep.json").is_file():
         raise UsageError(f"--trial names a trial of a sweep, but {source} has no sweep.json: leave out --trial")
@@ -270,44 +272,3 @@ def study_page(folder: Path) -> str:
     from ..tune.page import page
 
     return page(StudyResult.load(folder), folder)
-
-
-def source_of(run: str) -> Path:
-    """What a report of that name is made from: the folder of a run or a sweep, or a result in a file of its own.
-
-    Raises:
-        UsageError: none, or several.
-    """
-    from ..errors import UsageError
-    from ..results import single_runs
-    from ..results.single_runs import is_run
-
-    path = single_runs.locate(run)
-    if path.is_dir() and not is_run(path):
-        raise UsageError(f"{path} is the folder of neither a run nor a sweep: it has no result.json and no sweep.json")
-    return path.parent if path.is_file() and path.name == single_runs.RESULT else path
-
-
-def load_joined(runs: Sequence[str]) -> SweepResult:
-    """The sweeps or runs that are named, as one sweep.
-
-    Raises:
-        UsageError: one of them is neither.
-    """
-    from ..results.joined import join
-
-    return join([load(source_of(run)) for run in runs])
-
-
-def load(source: Path) -> SweepResult:
-    """A run's folder or file as what a report is made of; of one that did not end, what its clients saw.
-
-    Raises:
-        UsageError: it is none.
-    """
-    from ..report import single
-    from ..report.render import load as load_whole
-    from ..results import single_runs
-
-    partial = single_runs.judge_partial(source) if source.is_dir() else None
-    return load_whole(source) if partial is None else single(partial, source)

@@ -2,14 +2,18 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from typing import Any
 
 import click
 
-from ..options import verb
+from ..errors import UsageError
+from ..options import verb, with_options
+from ..spec.flags import parameters, taken
+from ..spec.trial_options import FAULTS, LOAD, NETWORK, OUTPUT, PROGRAM, TRIAL, TrialOptions
 from . import short_help
-from .run_options import FAULTS, run_options
+from .run_options import run_options
 
 HELP = """Run one trial of PROTOCOL and check it.
 
@@ -50,6 +54,7 @@ includes all nodes of a process, kills or stops the process. With --restart ray,
 killed processes: Ray starts them again at once, which takes a second or two. The supervisor keeps up to six spare
 processes, and one more for each node beyond ten, so it restarts a killed node on schedule.
 """
+LONG_S = 100
 SHORT = short_help.ShortHelp(
     examples={
         "Simulate Raft under load, and crash its leader": (
@@ -75,12 +80,14 @@ SHORT = short_help.ShortHelp(
 )
 
 
-@verb("run", HELP, first=(FAULTS,), details=DETAILS)
+@with_options(parameters(TrialOptions))
+@verb("run", HELP, first=(FAULTS, TRIAL, LOAD, NETWORK, OUTPUT, PROGRAM), details=DETAILS)
 @click.argument("protocol", required=False)
 @click.argument("others", nargs=-1)
 @run_options
 @click.option("-h", is_flag=True, is_eager=True, expose_value=False, callback=SHORT.show, help=short_help.HELP)
 def command(
+    protocol: str | None,
     others: tuple[str, ...],
     json_to: str | None,
     no_store: bool,
@@ -98,65 +105,59 @@ def command(
     credentials: str | None = None,
     dry_run: bool = False,
     explain: bool = False,
-    **given: Any,
+    **found: Any,
 ) -> int:
     """Validate everything, run, keep, show."""
-    from . import programs
+    from ..spec.building import programs
 
-    names = programs.among([given["protocol"], *others] if given["protocol"] else [], given)
+    notes = tuple(_without_units(found))
+    options = taken(TrialOptions, found)
+    names = programs.among([protocol, *others] if protocol else [], options)
     if not names:
         raise click.UsageError("Missing argument 'PROTOCOL'.", click.get_current_context())
-    given["protocol"], others = names[0], tuple(names[1:])
-    if any("://" in each for each in (given["protocol"], *others)):  # it may hold a password, so it is not repeated
+    if any("://" in each for each in names):  # it may hold a password, so it is not repeated
         raise click.UsageError("a URL belongs after --connect, as in bench run redis --connect redis://127.0.0.1:6379")
+    first, *rest = names
     connecting = None
     if connect is not None:
-        if others or address is not None or given["protocol"].endswith(".py"):
+        if rest or address is not None or first.endswith(".py"):
             raise click.UsageError("--connect takes the name of one system, and no scenario or --address")
-        from .connect import Connecting
+        from ..single.connect import Connecting
 
-        connecting = Connecting(given["protocol"], connect, allow_remote, credentials)
-        given = connecting.defaults(given)
+        connecting = Connecting(first, connect, allow_remote, credentials)
+        options = connecting.defaults(options)
     elif allow_remote or credentials is not None:
         raise click.UsageError("--allow-remote and --credentials belong to --connect: give that too")
     from ..subject import declares_family, protocol_of
 
     if dry_run:
-        return _dry_run(given, others)
-    if given["protocol"].endswith(".py") and not others and not declares_family(given["protocol"]):
+        return _dry_run(names, options)
+    if first.endswith(".py") and not rest and not declares_family(first):
         if fail_on_harm:
             raise click.UsageError("a scenario defines what it expects: leave --fail-on-harm out")
         if explain:
             raise click.UsageError("a scenario measures no latency: leave --explain out")
-        return _script(given, json_to, quiet)
-    from ..subject import subject_of
-    from .systems import for_system
-
-    if stray := next((each for each in others if "=" in each), None):  # no name, but a parameter without its option
+        return _script(first, options, json_to, quiet)
+    if stray := next((each for each in rest if "=" in each), None):  # no name, but a parameter without its option
         raise click.UsageError(f"Got unexpected extra argument ({stray})", click.get_current_context())
-    given["protocol"], others = protocol_of(given["protocol"]), tuple(map(protocol_of, others))
-    if others:
-        from .execute import Output
+    from .execute import Output, execute
+
+    if rest:
         from .run_several import run_beside
 
         if baseline is not None or tolerate or force:
             raise click.UsageError("--baseline, --tolerate and --force apply only to a run of one protocol or system")
         shown = Output(json_to=json_to, store=not no_store, quiet=quiet, shrink=shrink, fail_on_harm=fail_on_harm)
         shown = replace(shown, explain=explain)
-        return run_beside((given["protocol"], *others), given, shown, address, wait, floor=not no_floor)
-    if subject_of(given["protocol"]).real:
-        given = for_system(given)
-    given = programs.live(given)
-    from ..errors import UsageError
+        return run_beside(list(map(protocol_of, names)), options, shown, address, wait, floor=not no_floor)
     from ..results.files import check_writable
     from ..results.single_runs import check_runs
     from ..runtime.address import probe
-    from .build import RunOptions, build_trial
-    from .execute import Output, execute
+    from ..spec.resolving import trial_of
 
-    options = RunOptions(**given)
-    trial = build_trial(options)
-    output = Output(json_to, not no_store, quiet, force=force, shrink=shrink, fail_on_harm=fail_on_harm)
+    options = replace(options, protocol=protocol_of(first))
+    trial = trial_of(options)
+    output = Output(json_to, not no_store, quiet, force=force, shrink=shrink, fail_on_harm=fail_on_harm, notes=notes)
     if explain:
         from ..explanation import check_explainable
 
@@ -188,32 +189,35 @@ def command(
     return execute(options, trial, output, address, wait=wait, floor=not no_floor)
 
 
-def _dry_run(given: dict[str, Any], others: tuple[str, ...]) -> int:
-    """Print the command lines of a user's own server."""
-    from ..subject import protocol_of, subject_of
-    from .build import RunOptions, build_trial
-    from .systems import for_system
+def _without_units(found: Mapping[str, Any]) -> Iterator[str]:
+    """A note for each long time that was typed without a unit, and may have been meant in ms."""
+    for name in ("duration", "warmup", "liveness"):
+        text = found[name] or ""
+        if text.isdecimal() and float(text) >= LONG_S:
+            yield f"--{name} {text} is in seconds; milliseconds are written {text}ms"
 
-    if others or not (subject := subject_of(protocol_of(given["protocol"]))).previews:
+
+def _dry_run(names: list[str], options: TrialOptions) -> int:
+    """Print the command lines of a user's own server."""
+    from ..spec.resolving import trial_of
+    from ..subject import protocol_of, subject_of
+
+    if len(names) > 1 or not (subject := subject_of(protocol_of(names[0]))).previews:
         raise click.UsageError("--dry-run takes one file that declares a real server, as in bench run kv.py --dry-run")
-    trial = build_trial(RunOptions(**for_system(given | {"protocol": subject.name})))
-    print(*subject.commands(trial), sep="\n")
+    print(*subject.commands(trial_of(replace(options, protocol=subject.name))), sep="\n")
     return 0
 
 
-def _script(given: dict[str, Any], json_to: str | None, quiet: bool) -> int:
-    """Of a scenario."""
+def _script(path: str, options: TrialOptions, json_to: str | None, quiet: bool) -> int:
+    """Run a scenario."""
     from pathlib import Path
 
-    from ..errors import UsageError
     from ..results.files import check_writable
-    from .build import RunOptions
     from .scenario import run_script
 
-    usual = RunOptions(protocol="")
-    for name, value in given.items():
-        if name != "protocol" and value != getattr(usual, name):
-            raise UsageError(f"a scenario defines what is run: leave --{name.replace('_', '-')} out")
+    for name in options.given():
+        if (name, options.runtime) != ("runtime", "sim"):
+            raise UsageError(f"a scenario defines what is run: leave {options.words([name])[0]} out")
     if json_to not in (None, "-"):
         check_writable(Path(json_to))
-    return run_script(given["protocol"], quiet=quiet, json_to=json_to)
+    return run_script(path, quiet=quiet, json_to=json_to)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Sequence
-from typing import Any
 
 from rich.text import Text
 
@@ -21,48 +20,25 @@ from ..report.sentences.setup import differing_loads, placements
 from ..results.single_runs import check_runs, keep
 from ..results.table import Cell, Column, Table
 from ..run import run_trial
+from ..single.summary import closing_line, console, duration, number
+from ..spec.alike import SAME_CLIENTS
+from ..spec.experiment import Experiment
+from ..spec.input_notes import input_notes
+from ..spec.resolving import trials_of
+from ..spec.trial_options import TrialOptions
 from ..subject import subject_of, title_of
-from ..trial import Result, Trial
-from ..trial.programs import PROGRAM
-from . import programs
-from .alike import with_links_of_servers
-from .build import RunOptions, build_trial
+from ..trial import Result
 from .execute import Output, print_explanation
-from .input_notes import input_notes
 from .progress import progress
-from .summary import closing_line, console, duration, number
-from .systems import DURATION, for_system, random_faults
 
 COLUMNS = ("", "operations/s", "p50", "p99", "unavailable", "longest wait for a write", "verdict")
 UNLIMITED = 1000
 """A width at which each row stays on one line, with its whole verdict."""
 
 
-def trials(names: Sequence[str], given: dict[str, Any]) -> list[Trial]:
-    """A live trial each, as alike as they can be: ours beside a real system runs live too.
-
-    Raises:
-        UsageError: one of them cannot be given these options.
-    """
-    real = [name for name in names if subject_of(name).real]
-    if any(subject_of(each).takes_bin for each in names):
-        given = {**programs.live({**given, "protocol": PROGRAM}), "nemesis": programs.random_faults(given["nemesis"])}
-    if real:
-        given = {**given, "nemesis": random_faults(given["nemesis"], real)}
-    found = []
-    for name in names:
-        options = programs.beside({**given, "protocol": name}, names)
-        if name in real:
-            options = for_system(options)
-        elif real:
-            options |= {"runtime": "ray", "duration": given["duration"] or DURATION}
-        found.append(with_links_of_servers(programs.alike(build_trial(RunOptions(**options)), names), names))
-    return found
-
-
 def run_beside(
     names: Sequence[str],
-    given: dict[str, Any],
+    given: TrialOptions,
     output: Output,
     address: str | None = None,
     wait: float | None = None,
@@ -73,7 +49,7 @@ def run_beside(
         raise UsageError(f"{', '.join(names)}: one of them is named twice")
     if output.json_to is not None or output.baseline is not None or output.shrink:
         raise UsageError("--json, --baseline and --shrink apply only to a run of one protocol or system")
-    wanted = trials(names, given)
+    wanted = trials_of(Experiment.single(names, given))
     if address is not None and wanted[0].runtime != "ray":
         raise UsageError("--address applies only to a live cluster: give --runtime ray too")
     if output.explain:
@@ -101,7 +77,7 @@ def run_beside(
         table.highlight_regex(rf"(?m)(?<= ){re.escape(verdict.plain)}$", verdict.style)
     out.print(table, soft_wrap=True)
     if any(subject_of(each).takes_bin for each in names):
-        out.print(programs.ALIKE)
+        out.print(SAME_CLIENTS)
     said = (*placements(wanted), *input_notes(given), *run_notes(wanted[0]), *differing_loads(wanted))
     said += tuple(sharing.cautions([(title_of(result.spec), [result]) for result in results]))
     said += tuple(f"{trial.protocol}: {each}" for trial in wanted for each in misplaced_zones(trial))

@@ -21,9 +21,9 @@ from ..hunt.shrink.untimed import cluster_of, play
 from ..hunt.story import Story, Told
 from ..literal import print_json
 from ..run import run_trial
+from ..single.summary import console, print_summary
+from ..single.violation import print_violation
 from ..units import plural
-from .summary import console, print_summary
-from .violation import print_violation
 
 if TYPE_CHECKING:
     from ..checkers.verdict import Verdict

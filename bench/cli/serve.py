@@ -31,10 +31,11 @@ def command(folder: Path | None, port: int, read_only: bool) -> int:
     from ..advisor.serve.server import AskingServer, AskingSite
     from ..errors import UsageError
     from ..report.pages.serving import Server, Site
+    from ..report.sources import load
     from ..results import single_runs
     from ..results.single_runs import is_run
-    from .command import command_of
-    from .report import load, study_page
+    from ..spec.command import command_of
+    from .report import study_page
 
     root = single_runs.RUNS if folder is None else folder
     # The first answer creates the default folder, so that a new user can begin in the browser.

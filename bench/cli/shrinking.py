@@ -9,15 +9,14 @@ from pathlib import Path
 
 from rich.text import Text
 
-from ..errors import EXIT_UNKNOWN, EXIT_VALID
+from ..errors import EXIT_UNKNOWN, EXIT_VALID, Interrupted
 from ..hunt.scenario import load_script, of_schedule, of_trial, write_script
 from ..hunt.shrink.shrink import SEEDS, Shrunk, replays, shrink, write_shrunk
 from ..hunt.shrink.untimed import Schedule, UntimedShrinker, play
+from ..single.summary import console
 from ..trial import Trial
-from . import Interrupted
 from .progress import progress
 from .scenario import show_steps
-from .summary import console
 
 SAY_EVERY_S = 1.0
 

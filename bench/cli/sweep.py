@@ -3,32 +3,18 @@
 from __future__ import annotations
 
 import os
-from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from dataclasses import replace
+from typing import Any
 
 import click
 
-from .. import limits, waiting
 from ..errors import UsageError
-from ..options import (
-    DECIDE_HELP,
-    EXPLAIN_HELP,
-    FULL_TABLE_HELP,
-    NO_DECIDE_HELP,
-    NUMBER,
-    WANT_HELP,
-    SectionedCommand,
-    command_start,
-    joined_values,
-    option,
-    verb,
-)
+from ..options import command_start, joined_values, option, verb, with_options
+from ..spec.command_lines import sweep_parameters, sweep_spec
+from ..spec.flags import taken
+from ..spec.running import SIZE, WHAT, WHERE
+from ..spec.trial_options import FAULTS, LOAD, NETWORK, TRIAL, TrialOptions, of_cells
 from . import short_help
-from .run_options import FAULTS, LOAD, NETWORK, TRIAL
-from .trial_options import OPTIONS, take, trial_options
-
-if TYPE_CHECKING:
-    from ..sweep import Options
 
 HELP = """Sweep the parameters of a protocol on Ray actors, or run a sweep script.
 
@@ -107,231 +93,73 @@ SHORT = short_help.ShortHelp(
 )
 
 
-@trial_options
-@verb("sweep", HELP, first=(FAULTS, "What", TRIAL, LOAD, NETWORK), details=DETAILS)
+@with_options(sweep_parameters())
+@verb("sweep", HELP, first=(FAULTS, WHAT, TRIAL, LOAD, NETWORK, SIZE, WHERE), details=DETAILS)
 @click.argument("script", required=False, metavar="[PROTOCOL...|SCRIPT]")
 @click.argument("overrides", nargs=-1, metavar="[KEY=V1,V2]...")
 @option(
-    "What",
+    WHAT,
     "--protocol",
     multiple=True,
     metavar="NAME",
     help="Sweep this protocol, even if a script has the same name; repeatable.",
 )
-@option(
-    "What",
-    "--variant",
-    multiple=True,
-    metavar='"LABEL: PROTOCOL NAME=VALUE..."',
-    help="A protocol with its own settings, compared under this label; repeatable.",
-)
-@option(
-    "Size",
-    "--seeds",
-    type=int,
-    help="Exact number of simulated trials per cell, or of live ones if none is simulated. Each cell gets its "
-    "first seed before any gets its second.  [default: the script's; 3 live or 20 simulated]",
-)
-@option(
-    "Size",
-    "--precision",
-    type=NUMBER,
-    metavar="SHARE",
-    help="Add seeds until intervals are within +- this share. Each cell is analysed after every 20 seeds, up to 200, "
-    "with intervals that are widened for these interim analyses (Bonferroni).  [default: the script's]",
-)
-@option(
-    "Size",
-    "--live",
-    type=int,
-    help="Live trials per cell. Every other pass runs backwards, so that a machine that slows down does not penalize "
-    "the last cells.  [default: the script's; 3]",
-)
-@option("Size", "--decide", is_flag=True, help=DECIDE_HELP)
-@option("Size", "--no-decide", is_flag=True, help=NO_DECIDE_HELP)
-@option("Size", "--no-live", is_flag=True, help="Simulation only.")
-@option("Size", "--cells", type=int, help="Run only this many cells, from the first.  [default: all]")
-@option(
-    "Size",
-    "--budget",
-    type=NUMBER,
-    metavar="SECONDS",
-    help="Total time. Without --seeds or --decide, seeds are added until it is spent.  [default: the script's]",
-)
-@option(
-    "Size",
-    "--runtime",
-    type=click.Choice(["sim", "ray"]),
-    help="Use only this runtime.  [default: ray; both for a script with its own trial function]",
-)
-@option("Where", "--jobs", type=int, help="Trials that run in parallel.  [default: as many as there are CPUs for]")
-@option(
-    "Size",
-    "--service",
-    metavar="default|calibrated",
-    help="Simulated service times: fixed, or calibrated from this machine's floor.  [default: the script's]",
-)
-@option(
-    "Where",
-    "--address",
-    metavar="HOST:PORT",
-    help="Address of a running Ray cluster, or auto. In Ray's dashboard, an actor is named after its sweep and its "
-    "node, or is a spare that may replace any node. Its running task names the current trial, as in "
-    "'raft seed 3: n2'.  [default: this machine alone]",
-)
-@option("Where", "--wait", type=float, metavar="SECONDS", help=waiting.HELP)
-@option("Where", "--no-floor", is_flag=True, help=waiting.NO_FLOOR_HELP)
-@option(
-    "Where",
-    "--out",
-    metavar="FOLDER|URI",
-    help="Output folder or URI. If it holds trials, they are resumed.  [default: a new one in runs/]",
-)
-@option("Where", "--evidence-mb", type=NUMBER, metavar="MB", help=limits.EVIDENCE_HELP)
-@option("Output", "--want", metavar="GOAL", help=f"{WANT_HELP}  [default: none]")
-@option("Output", "--show", multiple=True, metavar="METRIC,...", help="More columns for the table.  [default: none]")
-@option("Output", "--full-table", is_flag=True, help=FULL_TABLE_HELP)
-@option("Output", "--explain", is_flag=True, help=EXPLAIN_HELP)
-@option("Output", "--note", multiple=True, metavar="TEXT", help="A sentence for the report's first screen; repeatable.")
-@option("Output", "--baseline", metavar="RUN", help="Compare with an earlier run; exit code 4 for a regression.")
-@option("Output", "--fail-on-harm", is_flag=True, help="Exit with code 4 if a trial did harm, such as a lost write.")
-@option("Output", "--force", is_flag=True, help="Compare even if the baseline comes from another machine.")
-@option(
-    "Output",
-    "--dry-run",
-    is_flag=True,
-    help="Print the cells and an estimate of the time; store nothing.",
-)
-@option("Output", "--publish", is_flag=True, help="Write the table, plots and provenance to results/SECTION/SWEEP/.")
-@option(
-    "Output",
-    "--publish-as",
-    metavar="LABEL",
-    help="Publish a variant as SWEEP-LABEL. For a protocol, give SECTION/NAME.  [default: none]",
-)
-@option("Output", "--plain", is_flag=True, help="Print plain lines instead of a live table.")
 @option("Other", "-h", "short_help", is_flag=True, help=f"{short_help.HELP} After a name, the same as --help.")
 @option("Other", "--help", "show_help", is_flag=True, help="Show this message, or the axes of what is swept.")
-def command(script: str | None, overrides: tuple[str, ...], **given: Any) -> int:
+def command(script: str | None, overrides: tuple[str, ...], **found: Any) -> int:
     """List, or hand over to the sweep."""
+    words = () if script is None else joined_values([script, *overrides])
+    axes = [word for word in words if "=" in word and not os.path.isfile(word)]
+    names = [*found["protocol"], *(word for word in words if word not in axes)]
+    if not names and not found["variant"]:
+        if found["bin"] is None and not any(word.startswith("bin=") for word in axes):
+            return _without_a_name(found, axes)
+        names = ["program"]
+
+    from ..sweep.loading import load, of_protocols, script_named
+    from ..sweep.script_command import help_of, launch
+
+    given = sweep_spec(found, axes)
+    path = None if found["protocol"] else script_named(names, given)
+    if found["show_help"] or found["short_help"]:
+        names = list(dict.fromkeys([*names, *(each.protocol for each in given.variants)]))
+        click.echo(_protocol_help(names) if path is None else help_of(load(path), path, f"bench sweep {names[0]}"))
+        return 0
+    given = replace(given, running=replace(given.running, began=command_start()))
+    return launch(of_protocols(names) if path is None else load(path), given, path)
+
+
+def _without_a_name(found: dict[str, Any], axes: list[str]) -> int:
+    """Print the help, or list the experiments."""
     from . import listing
 
-    of_trials = take(given)
-    words = [] if script is None else list(joined_values([script, *overrides]))
-    axes = [word for word in words if "=" in word and not os.path.isfile(word)]
-    names = [*given["protocol"], *(word for word in words if word not in axes)]
-    variants = given["variant"]
-    if not names and not variants and ("bin" in of_trials or any(word.startswith("bin=") for word in axes)):
-        names = ["program"]
-    if not names and not variants:
-        if given["show_help"]:
-            click.echo(click.get_current_context().get_help())
-        elif given["short_help"]:
-            click.echo(SHORT.text(click.get_current_context()))
-        elif axes or of_trials:
-            raise UsageError("name a protocol or a script to sweep, as in: bench sweep raft nodes=3,5")
-        else:
-            click.echo(SHORT.text(click.get_current_context()) + "\n")
-            listing.sections()
-        return 0
-
-    from ..sweep import execute, load
-    from ..sweep.preparing import script_name
-    from .axes import assignments
-    from .sweep_from_arguments import for_script, protocol_sweep, script_of
-    from .variants import Variant
-
-    beside = [*of_trials, *["variant"] * bool(variants)]
-    path = None if given["protocol"] or not names else script_of(names[0], others=names[1:], trial_options=beside)
-    if given["show_help"] or given["short_help"]:
-        names = list(dict.fromkeys([*names, *(Variant.parse(each).protocol for each in variants)]))
-        click.echo(_protocol_help(names) if path is None else _script_help(names[0], path))
-        return 0
-    options = _options(given)
-    if path is None:
-        return execute(*protocol_sweep(names, assignments(axes), of_trials, options, variants))
-    words.remove(names[0])
-    sweep = load(path)
-    return execute(sweep, for_script(sweep, names[0], options, words, of_trials, variants), script_name(path), path)
-
-
-def _options(given: dict[str, Any]) -> Options:
-    if given["no_live"] and given["live"]:
-        raise UsageError("give --live or --no-live, not both")
-    for name in ("seeds", "live", "jobs", "budget"):
-        least = 1 if name == "jobs" else 0
-        if given[name] is not None and given[name] < least:
-            raise UsageError(f"--{name} {given[name]:g} is out of range: at least {least}")
-    if given["address"] is not None:
-        from ..runtime.address import probe
-
-        probe(given["address"])
-
-    from ..results.mirror import folder_for
-    from ..results.single_runs import locate
-    from ..sweep import Options
-
-    return Options(
-        seeds=given["seeds"],
-        live=0 if given["no_live"] else given["live"],
-        budget_s=given["budget"],
-        runtime=given["runtime"],
-        jobs=given["jobs"],
-        service=given["service"],
-        address=given["address"],
-        wait_s=given["wait"],
-        floor=not given["no_floor"],
-        evidence_mb=given["evidence_mb"],
-        out=None if given["out"] is None else folder_for(given["out"]),
-        baseline=None if given["baseline"] is None else locate(given["baseline"]),
-        force=given["force"],
-        dry_run=given["dry_run"],
-        plain=True if given["plain"] else None,
-        precision=given["precision"],
-        cells=given["cells"],
-        publish="" if given["publish"] and given["publish_as"] is None else given["publish_as"],
-        fail_on_harm=given["fail_on_harm"],
-        want=given["want"] or "",
-        show=given["show"],
-        notes=given["note"],
-        decide=given["decide"],
-        no_decide=given["no_decide"],
-        explain=given["explain"],
-        full_table=given["full_table"],
-        began=command_start(),
-    )
-
-
-def _script_help(script: str, path: Path) -> str:
-    """The help of one script: its axes, and the options that apply to it."""
-    from ..sweep.explain import axes_help
-    from ..sweep.scripts import load
-
-    context, sweep = click.get_current_context(), load(path)
-    refused = {"protocol", *({*OPTIONS, "variant"} - {"fault"} if sweep.origin is None else ())}
-    taken = [each for each in context.command.params if each.name not in refused]
-    options = context.make_formatter()
-    SectionedCommand("sweep", params=taken).format_options(context, options)
-    usage = f"Usage: bench sweep {script} [OPTIONS] [AXIS=VALUE,VALUE]..."
-    return "\n\n".join([usage, sweep.question, axes_help(sweep, path), options.getvalue().strip("\n")])
+    context = click.get_current_context()
+    if found["show_help"] or found["short_help"]:
+        click.echo(context.get_help() if found["show_help"] else SHORT.text(context))
+    elif axes or taken(TrialOptions, found, of_cells()).named():
+        raise UsageError("name a protocol or a script to sweep, as in: bench sweep raft nodes=3,5")
+    else:
+        click.echo(SHORT.text(context) + "\n")
+        listing.sections()
+    return 0
 
 
 def _protocol_help(names: list[str]) -> str:
     """The help of a sweep without a script: what can be an axis."""
-    from ..subject import protocol_of, subject_of
-    from .axes import Subject
-    from .systems import TAKEN
+    from ..spec.vocabulary import Vocabulary
+    from ..subject import protocol_of
 
-    subject, text = Subject(tuple(map(protocol_of, names))), click.get_current_context().make_formatter()
+    vocabulary = Vocabulary({name: name for name in map(protocol_of, names)})
+    text = click.get_current_context().make_formatter()
     text.write_usage(f"bench sweep {' '.join(names)}", "[OPTIONS] [AXIS=VALUE,VALUE]...")
-    for protocol in subject.protocols:
-        parameters = [each[protocol] for each in subject.parameters.values() if protocol in each]
+    for protocol in vocabulary.subjects:
+        parameters = [each[protocol] for each in vocabulary.parameters.values() if protocol in each]
         if parameters:
             with text.section(f"Axes of {protocol}, with their defaults"):
                 text.write_dl([(f"{each.name}={each.default}", each.doc.replace("``", "")) for each in parameters])
     with text.section("Axes that are also options (see 'bench sweep --help')"):
-        real = any(subject_of(each).real for each in subject.protocols)
-        axes = [name for name, option in subject.varied.items() if option in TAKEN or not real]
+        real = any(each.real for each in vocabulary.subjects.values())
+        axes = [name for name, each in vocabulary.options.items() if each.real or not real]
         text.write_text(", ".join(name for name in axes if not name.endswith("_s")))
     with text.section("Axes of faults"):
         text.write_text("fault, and each {placeholder} in a fault")

@@ -2,17 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from typing import Any, TypeVar
+from dataclasses import replace
+from typing import Any
 
 import click
 
-from ..options import joined_values, tune_options, verb
+from ..options import command_start, joined_values, verb, with_options
+from ..spec.command_lines import study_parameters, study_spec
+from ..spec.running import SEARCH, SIZE, WHAT, WHERE
+from ..spec.trial_options import FAULTS
 from . import short_help
-from .run_options import FAULTS
-from .trial_options import take, trial_options
-
-F = TypeVar("F", bound=Callable[..., Any])
 
 HELP = """Search for the best parameters of a protocol under constraints, run a study, or list the studies.
 
@@ -97,35 +96,25 @@ SHORT = short_help.ShortHelp(
 )
 
 
-@trial_options
-@verb("tune", HELP, first=("What", FAULTS), details=DETAILS)
+@with_options(study_parameters())
+@verb("tune", HELP, first=(WHAT, FAULTS, SIZE, SEARCH, WHERE), details=DETAILS)
 @click.argument("study", required=False, metavar="[STUDY | PROTOCOL...]")
 @click.argument("settings", nargs=-1, metavar="[NAME=VALUES]...")
-@tune_options
 @click.option("-h", is_flag=True, is_eager=True, expose_value=False, callback=SHORT.show, help=short_help.HELP)
-def command(study: str | None, settings: tuple[str, ...], **given: Any) -> int:
+def command(study: str | None, settings: tuple[str, ...], **found: Any) -> int:
     """List, or hand over to the study."""
     from . import listing
 
-    if study is not None:
-        words = joined_values([study, *settings])
-        study, settings = words[0], words[1:]
-    if (study is None or "=" in study) and given["bin"]:
-        study, settings = "program", (*filter(None, [study]), *settings)
-    if study is None:
+    words = () if study is None else joined_values([study, *settings])
+    if found["bin"] and (not words or "=" in words[0]):
+        words = ("program", *words)
+    if not words:
         listing.studies()
         return 0
-    if given["address"] is not None:
-        from ..runtime.address import probe
 
-        probe(given["address"])
+    from ..tune.command import launch
+    from ..tune.scripts import study_named
 
-    from ..sweep.preparing import script_name
-    from ..tune.api import execute
-    from ..tune.command import options_of
-    from .tune_target import chosen
-
-    of_trials = take(given)
-    names = [study, *(word for word in settings if "=" not in word)]
-    declared, options, script = chosen(names, of_trials, options_of([word for word in settings if "=" in word], given))
-    return execute(declared, options, "" if script is None else script_name(script), script)
+    given = study_spec(found, [word for word in words[1:] if "=" in word])
+    declared, path = study_named([words[0], *(word for word in words[1:] if "=" not in word)], given.options)
+    return launch(declared, replace(given, running=replace(given.running, began=command_start())), path)

@@ -26,7 +26,7 @@ from ..faults.values import format_latency
 from ..network.latency import Constant, Empirical, parse_latency
 from ..subject import protocol_of, subject_of
 from ..trial import Trial
-from ..trial.params import format_value, parse_params
+from ..trial.params import format_value, read_params
 from ..units import exact_duration, parse_duration
 from ..workload.script import format_call, parse_call
 from .explore.notation import format_step, parse_steps
@@ -72,7 +72,7 @@ class Scenario:
         """
         protocol = protocol_of(self.protocol)
         family = subject_of(protocol, self.mutant).family
-        params = parse_params(family, [f"{name}={value}" for name, value in self.params.items()])
+        params = read_params(family, self.params.items())
         fields = dict(self.more)
         workload = {**fields.pop("workload", {}), "clients": self.clients}
         network = dict(fields.pop("network", {}))

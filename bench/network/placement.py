@@ -5,8 +5,10 @@ from __future__ import annotations
 import re
 import unicodedata
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from itertools import cycle, groupby, islice
+from numbers import Integral
+from typing import Any
 
 from msgspec.structs import replace
 
@@ -15,6 +17,7 @@ from ..errors import UsageError, unknown_name
 from ..units import listed
 from .spec import Network
 
+Entries = tuple[tuple[str, int | None], ...]
 NAMED = 9
 """Of more servers than this, only the number in each region is given."""
 UNUSED_NAMED = 3
@@ -45,24 +48,27 @@ def region_named(text: str, names: Sequence[str], what: str = "region") -> str:
     return found[0]
 
 
-def region_list(text: str, what: str) -> list[str]:
-    """The entries of a list of regions, as they were typed.
+def region_entries(given: str | Sequence[Any] | Mapping[Any, Any], what: str) -> Entries:
+    """Each region of a list with its number of nodes, or with None where the list gives no number.
 
-    >>> region_list("VA:2+EU", "--server-regions"), region_list("VA, EU", "--server-regions")
-    (['VA', 'VA', 'EU'], ['VA', 'EU'])
+    >>> region_entries("VA:2+EU", "--server-regions"), region_entries("VA, EU", "--server-regions")
+    ((('VA', 2), ('EU', None)), (('VA', None), ('EU', None)))
 
     Raises:
         UsageError: it is malformed or too long.
     """
-    found: list[str] = []
-    for part in map(str.strip, text.split("+" if "+" in text else ",")):
-        counted = re.fullmatch(r"(.*?)\s*[:=]\s*(\d{1,300})", part)
-        name, count = (counted[1], int(counted[2])) if counted else (part, 1)
-        if not name or not count:
-            raise UsageError(f"{what} {text!r} is malformed: write regions as in VA+VA+EU, or with counts as VA:2+EU")
-        limits.NODES.check(len(found) + count, what)
-        found += [name] * count
-    return found
+    entries: list[tuple[Any, Any]] = []
+    if isinstance(given, Mapping):
+        entries += given.items()
+    else:
+        for part in given.split("+" if "+" in given else ",") if isinstance(given, str) else given:
+            counted = re.fullmatch(r"(.*?)\s*[:=]\s*(\d{1,300})", str(part).strip())
+            entries.append((counted[1], int(counted[2])) if counted else (str(part).strip(), None))
+    for name, count in entries:
+        if not name or not (count is None or (isinstance(count, Integral) and int(count) > 0)):
+            raise UsageError(f"{what} {given!r} is malformed: write regions as in VA+VA+EU, or with counts as VA:2+EU")
+    limits.NODES.check(sum(int(count or 1) for _, count in entries), what)
+    return tuple((str(name), count and int(count)) for name, count in entries)
 
 
 def regions_of(network: Network, nodes: int) -> list[str]:
@@ -71,17 +77,28 @@ def regions_of(network: Network, nodes: int) -> list[str]:
     return [] if regions is None else [regions.names[each] for each in islice(cycle(regions.place), nodes)]
 
 
-def region_lists(network: Network, servers: int, clients: int) -> tuple[str, str]:
-    """The regions of the servers and those of the clients, as :func:`region_list` reads them."""
+def region_runs(network: Network, servers: int, clients: int) -> tuple[Entries, Entries]:
+    """The regions of the servers and those of the clients, as :func:`region_entries` returns them."""
 
-    def typed(regions: Sequence[str]) -> str:
+    def entries(regions: Sequence[str]) -> Entries:
         runs = ((name, len(list(run))) for name, run in groupby(regions))
-        return "+".join(f"{name}:{count}" if count > 1 or ":" in name else name for name, count in runs)
+        return tuple((name, count if count > 1 or ":" in name else None) for name, count in runs)
 
     where = regions_of(network, servers + clients)
     rest = where[servers:]
     period = next((size for size in range(1, len(rest)) if rest[size:] == rest[:-size]), len(rest))
-    return typed(where[:servers]), typed(rest[:period])
+    return entries(where[:servers]), entries(rest[:period])
+
+
+def written(entries: Entries) -> str:
+    """A list of regions as it is typed."""
+    return "+".join(name if count is None else f"{name}:{count}" for name, count in entries)
+
+
+def region_lists(network: Network, servers: int, clients: int) -> tuple[str, str]:
+    """:func:`region_runs` as they are typed."""
+    of_servers, of_clients = region_runs(network, servers, clients)
+    return written(of_servers), written(of_clients)
 
 
 def placed(

@@ -6,11 +6,11 @@ raises :class:`bench.errors.UsageError` with the sentence that the command line 
 """
 
 from ..history.frame import history_frame
+from ..single.trials import Run, make_trial, run_trial
 from .advice import ask, review_files
 from .histories import check_history, load_history
 from .results import explain, load
 from .sweeps import run_sweep
-from .trials import Run, make_trial, run_trial
 
 __all__ = [
     "Run",

@@ -58,7 +58,7 @@ def check_history(
     from ..checkers.recorded import AUTO
     from ..checkers.table import of_object
     from ..checkers.verdict import Verdict
-    from ..cli.check.histories import Request, check
+    from ..rechecking.histories import Request, check
 
     if not isinstance(history, History | str | PathLike):
         raise UsageError(f"history is a {type(history).__name__}: give a file, a run's folder, or run.operations")

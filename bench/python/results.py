@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 from ..errors import UsageError
 from ..results.stored_trials import read_result
-from .trials import Run
+from ..single.trials import Run
 
 if TYPE_CHECKING:
     import pandas as pd

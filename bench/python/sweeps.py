@@ -6,9 +6,6 @@ from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from ..errors import UsageError, unknown_name
-from .values import axis_values, param_text, typed_axes, typed_options
-
 if TYPE_CHECKING:
     from protocols.family import Family
 
@@ -61,36 +58,27 @@ def run_sweep(
     """
     from dataclasses import replace
 
-    from ..cli.sweep_from_arguments import for_script, protocol_sweep, script_of
-    from ..cli.trial_options import OPTIONS
-    from ..results.mirror import folder_for
-    from ..sweep import Options, Sweep, load
+    from ..faults.placeholders import NONE
+    from ..spec.axes import axes_from
+    from ..spec.keywords import of_call, variants_from
+    from ..spec.layers import Spec
+    from ..sweep import Options, Sweep
+    from ..sweep.described import settled
+    from ..sweep.loading import load, of_protocols, script_named
     from ..sweep.preparing import typed_name
 
-    for name in options:
-        if name not in OPTIONS:
-            raise unknown_name("option", name, [*OPTIONS, "seeds"])
-    written = typed_options(options)
-    axes = {name: axis_values(name, values) for name, values in (grid or {}).items()}
-    folder = None if out is None else folder_for(out)
-    how = Options(seeds, live, runtime=runtime, jobs=jobs, address=address, out=folder, precision=precision, plain=True)
-    how = replace(how, wait_s=wait, want=want, evidence_mb=evidence_mb, floor=floor, decide=decide, budget_s=budget)
+    how: dict[str, Any] = {"seeds": seeds, "live": live, "jobs": jobs, "out": out, "address": address, "wait": wait}
+    how |= {"precision": precision, "runtime": runtime, "want": want, "evidence_mb": evidence_mb, "floor": floor}
+    running = Options.read({**how, "decide": decide, "budget": budget, "plain": True})
+    given = Spec(running, (), of_call(options, ["seeds"]), axes_from("grid", grid), variants=variants_from(variants))
     script = ""
-    variants = [variants] if isinstance(variants, str) else variants
-    beside = [*written, *["variant"] * bool(variants)]
-    if isinstance(sweep, (str, Path)) and (path := script_of(sweep, trial_options=beside)) is not None:
+    if isinstance(sweep, str | Path) and (path := script_named([sweep], given)) is not None:
         script, sweep = path.stem, load(path)
-        how = how if sweep.origin is None else replace(how, script=typed_name(path))
-    if not isinstance(sweep, Sweep):
-        names = sweep if isinstance(sweep, Sequence) and not isinstance(sweep, str) else [sweep]
-        sweep, how = protocol_sweep(names, typed_axes(axes), written, how, variants)
-        return sweep.run(how)
-    if sweep.origin is not None:
-        words = [f"{name}={text}" for name, text in typed_axes(axes).items()]
-        return sweep.run(for_script(sweep, sweep.name, how, words, written, variants), script)
-    if variants:
-        raise UsageError(f"variants do not apply to the sweep {sweep.name}, whose script makes the trials")
-    # An axis that the script lacks may vary the faults. Otherwise the sweep refuses it.
-    added = [f"{name}={','.join(map(param_text, values))}" for name, values in axes.items() if name not in sweep.grid]
-    how = for_script(sweep, sweep.name, how, added, written)
-    return replace(sweep, grid={name: axes.get(name, own) for name, own in sweep.grid.items()}).run(how, script)
+        if sweep.spec is not None:
+            given = replace(given, running=replace(running, script=typed_name(path)))
+    elif not isinstance(sweep, Sweep):
+        sweep = of_protocols(sweep)
+    if sweep.spec is not None and options.get("fault") in ([], ()):  # no faults, in place of the script's
+        given = replace(given, options=replace(given.options, fault=(NONE,)))
+    sweep, asked = settled(sweep, given)
+    return sweep.run(asked, script)

@@ -11,7 +11,7 @@ import click
 
 from ..errors import UsageError, unknown_name
 from ..literal import escaped_output
-from ..sweep import scripts
+from ..sweep import load, scripts
 from ..sweep.published import PROVENANCE, RESULTS, Published
 from . import pages
 from .recorded import Recorded
@@ -29,7 +29,7 @@ def command_for(record: Published) -> list[str]:
     if words[1] == "sweep" and record.script_digest and "--seeds" in words:
         at = words.index("--seeds") + 1
         if recorded := int(words[at]):
-            words[at] = str(max(recorded, min(SEEDS, scripts.load(scripts.find(words[2])).seeds)))
+            words[at] = str(max(recorded, min(SEEDS, load(scripts.find(words[2])).seeds)))
     return words
 
 

@@ -7,10 +7,10 @@ from pathlib import Path
 
 from ..errors import UsageError
 from ..results.grid import Cell, Point, frozen
-from ..results.result import Options
-from ..sweep import Sweep, scripts
-from ..sweep.command import parse
-from ..sweep.origin import settled
+from ..spec.command_lines import parse_sweep
+from ..spec.sweep_options import Options
+from ..sweep import Sweep, load, scripts
+from ..sweep.described import settled
 from ..sweep.published import Published, Ran
 from ..sweep.publishing import cell_at
 
@@ -45,12 +45,12 @@ class Recorded:
             UsageError: the command no longer works.
         """
         script = scripts.find(record.words[2])
-        sweep = scripts.load(script)
+        sweep = load(script)
         try:
-            options = parse(sweep, record.words[3:])
-        except SystemExit:
-            raise UsageError(f"the recorded command is invalid: {record.command}") from None
-        sweep, options = settled(sweep, options)
+            given = parse_sweep(record.words[3:])
+        except UsageError as error:
+            raise UsageError(f"the recorded command is invalid: {record.command}: {error}") from None
+        sweep, options = settled(sweep, replace(given, running=replace(given.running, script=record.words[2])))
         sweep = sweep.under(options)
         grid = sweep.cells(options.overrides)[: options.cells]
         offered, absent = [cell.point for cell in grid], []

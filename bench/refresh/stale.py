@@ -221,8 +221,10 @@ def _full_comparison(
 
 
 def _examine_study(folder: Path, record: Published, full: bool) -> Finding:
-    from ..tune import command, log, publishing
+    from ..spec.command_lines import parse_study
+    from ..tune import log, publishing
     from ..tune import scripts as studies
+    from ..tune.described import settled
     from ..tune.options import resolve
     from .finalists import contradictions
 
@@ -235,7 +237,7 @@ def _examine_study(folder: Path, record: Published, full: bool) -> Finding:
         stored = msgspec.json.decode((folder / publishing.REFERENCE).read_bytes(), type=list[log.Measurement])
     except msgspec.MsgspecError:
         return Finding("stale", f"{publishing.REFERENCE} is damaged")
-    study = resolve(studies.load(script), command.parse(record.words[3:]))
+    study = resolve(*settled(studies.load(script), parse_study(record.words[3:])))
     first = [each for each in stored if each.seed == stored[0].seed]
     today = publishing.measured_again(study, [(each.point, each.seed) for each in first])
     retraced = 0

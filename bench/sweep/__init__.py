@@ -11,15 +11,17 @@ A script declares a :class:`Sweep` and calls its :meth:`Sweep.main`::
 from ..report.sentences.conclusions import ranking, remarks
 from ..results.answer import Choice, Comparison, Metric, averaged, counted, number, shown, words
 from ..results.grid import Cell, describe
-from ..results.result import Conclusion, Counts, Options, Panel, SweepResult, observed
+from ..results.result import Conclusion, Counts, Panel, SweepResult, observed
 from ..results.store import Description, Row, RunFolder
+from ..spec.sweep_options import Options
 from ..stats.looks import Precision
 from ..summary import Summary, summarize
 from ..summary.thresholds import Threshold
 from .api import Sweep
 from .executing import execute
+from .loading import load
 from .overlay import Model, Overlay, overlay
-from .scripts import Script, cli_run, discover, load
+from .scripts import Script, discover
 
 __all__ = [
     "Cell",
@@ -42,7 +44,6 @@ __all__ = [
     "SweepResult",
     "Threshold",
     "averaged",
-    "cli_run",
     "counted",
     "describe",
     "discover",

@@ -2,54 +2,41 @@
 
 from __future__ import annotations
 
-import math
-import shlex
-import sys
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field, fields, replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-import msgspec
-
-from .. import limits, waiting
 from ..bundle.functions import name_of
 from ..durations import FromFile
-from ..durations.settings import given, read_lines
 from ..errors import (
-    Refused,
     UsageError,
-    unknown_name,
 )
-from ..execution.server_links import same_links
 from ..execution.worker import COMPUTED, ENTRY, THEN
-from ..results import mirror
-from ..results.evidence import limit_in_bytes
-from ..results.grid import Build, Cell, Point, calibrated, changed, check_names, expand, override, resolve
-from ..results.result import Conclusion, Options, SweepResult, check_metric
-from ..results.store import Description, RunFolder, Skipped
-from ..runtime.calibration import Calibration, Service, check_service, kept
+from ..results.grid import Build, Cell, Point
+from ..results.result import Conclusion, SweepResult
+from ..runtime.calibration import Calibration, Service
+from ..spec.axes import axes_from
+from ..spec.keywords import check_axes, separated, title, variants_from
+from ..spec.layers import Spec, protocols_from
+from ..spec.sweep_options import Options
+from ..spec.trial_options import of_cells
 from ..stats.looks import Precision
-from ..summary.goals import column_in_goal, goal_of
-from ..summary.metrics import column_of
 from ..summary.thresholds import Threshold
-from ..trial import Result
-from ..units import plural
-from . import race, resuming
-from .computed import trial_of
-from .executing import execute, process_start
-from .faults import FaultAxes, of_script
-from .origin import Origin, settled, titled
-from .phases import Phases
+from ..trial import Result, ServiceTimes
+from . import expanding, planning, script_command, starting
+from .described import built_from, settled_by
 from .plots import check_plots
-from .preparing import check_cells, check_installed, check_resumed, check_rights, script_name, stated_by
-from .runtimes import as_asked, check_live
-from .skipping import skipped_of
 
 if TYPE_CHECKING:
     from protocols.family import Family
 
     from ..trial.record import RunRecord
+
+DESCRIBED: Mapping[str, Any] = {"name": "", "question": "", "grid": {}, "live": 3, "metric": "p99_s"}
+"""The defaults of a sweep that is described in the words of a command."""
+BUILT = ("grid", "trial", "command", "fixed", "variants")
+"""The fields that follow from such a description."""
 
 
 @dataclass(frozen=True)
@@ -107,7 +94,8 @@ class Sweep:
         want, show, decide: the defaults of the options of these names. The user's ``--want`` replaces ``want``, the
             metrics of ``--show`` follow those of ``show``, and ``--no-decide`` turns ``decide`` off.
         plots: the plots that begin the report. Each is a dictionary with keyword arguments of :func:`bench.plot`.
-        origin: filled in by :meth:`of`.
+        spec: what :meth:`of` was given. Each run then builds ``grid``, ``trial``, ``command``, ``fixed`` and
+            ``variants`` from it and from its command line, and ``name`` and ``question`` if they are empty.
         choose: the axes of which the answer chooses one setting for all values of the other axes. A setting is judged
             by its worst cell in each metric. Only the axes in ``conditions`` get an answer for each of their values.
         titles: maps a metric of the script to what tables and sentences call it.
@@ -150,7 +138,7 @@ class Sweep:
     show: Sequence[str] = ()
     decide: bool = False
     plots: Sequence[Mapping[str, Any]] = ()
-    origin: Origin | None = field(default=None, repr=False, compare=False)
+    spec: Spec[Options] | None = field(default=None, repr=False, compare=False)
     choose: Sequence[str] = ()
     titles: Mapping[str, str] = field(default_factory=dict)
     shares: Sequence[str] = ()
@@ -184,16 +172,27 @@ class Sweep:
             name: by default, that of the script's file.
             question: by default, the first paragraph of the script's docstring.
             options: those of every trial, as in :func:`bench.make_trial`, such as ``rate``, ``latency``, ``fault`` and
-                ``param``. Also ``seeds``, ``live``, ``runtime``, ``precision``, ``budget``, ``service``, ``jobs``,
-                ``address``, ``wait``, ``floor``, ``evidence_mb``, ``fail_on_harm``, ``explain`` and ``full_table``.
+                ``param``; those of ``bench sweep``, such as ``seeds``, ``runtime`` and ``budget``; and any other field
+                of :class:`Sweep`, such as ``measure``, ``choose`` and ``thresholds``. ``service`` also takes a
+                :class:`bench.trial.ServiceTimes`, and ``precision`` a ``Precision``.
 
         Raises:
             UsageError: an argument is invalid.
         """
-        from ..python.scripts import sweep_of
-
-        own = {"variants": variants, "want": want, "show": show, "decide": decide, "plots": plots, "note": note}
-        return sweep_of(protocols, grid, own | {"name": name, "question": question}, options)
+        own = {key: options.pop(key) for key in list(options) if _is_field(key, options[key])}
+        service = options.pop("service") if isinstance(options.get("service"), ServiceTimes) else None
+        of_script = Options.read({"want": want, "show": show, "decide": decide, "note": note}, as_flags=False)
+        trials, running = separated(options, Options, (each.name for each in fields(Sweep)))
+        check_axes("grid", axes := axes_from("grid", grid))
+        trials, labelled = replace(trials, service=service), variants_from(variants)
+        spec = Spec(running, protocols_from(protocols), trials, axes, variants=labelled)
+        built = built_from(spec)[0]
+        own |= {"want": of_script.want, "show": of_script.show, "decide": of_script.decide, "plots": plots}
+        own |= {"stated": (*own.get("stated", ()), *of_script.notes), **title(name, question)}
+        sweep = Sweep(**{**DESCRIBED, **{key: built[key] for key in BUILT}, **own}, spec=spec)
+        sweep.check()
+        check_plots(sweep)
+        return sweep
 
     @property
     def runs(self) -> str:
@@ -202,15 +201,10 @@ class Sweep:
             return f"{COMPUTED}{THEN}{name_of(self.compute)}"
         return self.entry if self.measure is None else f"{self.entry}{THEN}{name_of(self.measure)}"
 
-    def _fault_axes(self, overrides: Sequence[str]) -> FaultAxes:
-        return FaultAxes((), {}) if self.trial is None else of_script(self.trial, self.grid, overrides, self.faults)
-
     def cell_at(self, point: Point, overrides: Sequence[str] = ()) -> Cell:
         """Return the cell at a point. The point may lie outside the grid, as those that a search adds do."""
-        faults = self._fault_axes(overrides)
-        own = {name: [value] for name, value in point.items() if not faults.has(name)}
-        (plain,) = expand(own, self.trial or trial_of, parts=self.parts)
-        return faults.cell(plain, point)
+        sweep, options = settled_by(self, Options(overrides=overrides))
+        return expanding.cell_at(sweep, point, options.overrides)
 
     def under(self, options: Options) -> Sweep:
         """Return this sweep with the faults of ``options`` in place of its own, if the options have any."""
@@ -218,30 +212,7 @@ class Sweep:
 
     def check(self) -> None:
         """Raise :class:`UsageError` for the first part of the declaration that is invalid."""
-        if (self.compute is None) == (self.trial is None):
-            raise UsageError("a sweep has a trial, or compute: one of them, and not both")
-        if self.faults and self.compute is not None:
-            raise self._error_for_compute("--fault does not apply to this sweep")
-        for name in (*self.named, *self.files, *self.axes, *self.choose):
-            if name not in self.grid:
-                raise unknown_name("axis", name, self.grid)
-        self._check_metrics()
-        if not self.command:  # Sweep.of has checked them against the script's own axes, which an override may remove
-            check_plots(self)
-
-    def _error_for_compute(self, refused: str) -> UsageError:
-        instead = self.live_instead or "bench sweep PROTOCOL NAME=VALUE,VALUE"
-        return UsageError(f"{refused}: a function computes its metrics; to measure on actors, run {instead}")
-
-    def _check_metrics(self) -> None:
-        if self.measure is not None or self.compute is not None:
-            return  # the names of the script's own metrics are known only after a trial has run
-        check_metric(self.metric)
-        for threshold in self.thresholds:
-            check_metric(column_in_goal(threshold.metric))
-        if self.precision is not None:
-            self.precision.validate()
-            check_metric(self.precision.metric)
+        expanding.check(self)
 
     def cells(self, overrides: Sequence[str] = ()) -> list[Cell]:
         """Return the cells. Each override, written ``key=v1,v2``, replaces the values of one axis.
@@ -249,38 +220,8 @@ class Sweep:
         Raises:
             UsageError: an override or a cell is invalid.
         """
-        sweep, options = settled(self, Options(overrides=overrides))
-        return sweep._expand_grid(options.overrides)[0]
-
-    def _expand_grid(self, overrides: Sequence[str]) -> tuple[list[Cell], tuple[Skipped, ...]]:
-        """Return the cells, and the combinations that the protocol refuses. Fault axes vary fastest."""
-        self.check()
-        faults = self._fault_axes(overrides)
-        refused: list[tuple[Point, Refused]] = []
-        plain = self._cells_without_faults(overrides, faults, refused)
-        limits.CELLS.check_total(len(plain) * len(faults.points), "the grid with its faults")
-        refused = [(point | each, error) for point, error in refused for each in faults.points]
-        cells = [faults.cell(cell, each) for cell in plain for each in faults.points]
-        check_cells(cells, self.runs, refused)
-        refused_points = {repr(point) for point, _ in refused}
-        cells = [cell for cell in cells if repr(cell.point) not in refused_points]
-        return [replace(cell, index=index) for index, cell in enumerate(cells)], skipped_of(refused, cells)
-
-    def _cells_without_faults(
-        self, overrides: Sequence[str], faults: FaultAxes, refused: list[tuple[Point, Refused]]
-    ) -> list[Cell]:
-        """Expand only the axes that the script's functions receive, leaving out the fault axes."""
-        own = resolve({name: values for name, values in self.grid.items() if not faults.has(name)})
-        others = [each for each in overrides if not faults.has(each.partition("=")[0].strip())]
-        measured = given(others, self.files, own)
-        grid = override(own, measured.overrides) | measured.files
-        check_names(grid, {name: own[name] for name in self.named if name in own})
-        cells = expand(grid, self.trial or trial_of, self.where, self.enough, self.parts, own, refused)
-        if self.waits is not None:
-            cells = [replace(cell, waits=self.waits(**cell.point)) for cell in cells]
-        if self.live_where is None:
-            return cells
-        return [replace(cell, lives=self.live_where(**cell.point)) for cell in cells]
+        sweep, options = settled_by(self, Options(overrides=overrides))
+        return expanding.expand_grid(sweep, options.overrides)[0]
 
     def chosen(self, options: Options) -> list[Cell]:
         """Return the cells that a run with these options would have, with their service times.
@@ -296,37 +237,7 @@ class Sweep:
         Raises:
             UsageError: there are no cells, or they or the options are invalid.
         """
-        sweep, options = settled(self, options)
-        return sweep._plan(options)[:2]
-
-    def _plan(self, options: Options) -> tuple[list[Cell], Options, tuple[Skipped, ...]]:
-        """Like :meth:`planned`, but also return the combinations that are skipped."""
-        options = self.resolve(options)
-        if self.measure is None and self.compute is None:  # a script's own metrics are not known yet
-            self._shown_columns(options)
-            goal_of(options.want or self.want)
-        cells, skipped = self.under(options)._expand_grid(options.overrides)
-        cells, options = as_asked(cells[: options.cells], options)
-        if not options.seeds:
-            cells = [replace(cell, index=index) for index, cell in enumerate(each for each in cells if each.lives)]
-            if not cells:
-                raise UsageError("none of these cells has live trials: leave out --runtime ray")
-        self._check_trial_limit(cells, options)
-        if options.live:
-            check_live(cells)
-        return calibrated(cells, self.calibration(options)), options, skipped
-
-    def _check_trial_limit(self, cells: Sequence[Cell], options: Options) -> None:
-        """Refuse a sweep with more trials than the limit allows, unless a budget will end it earlier."""
-        precision = self._precision(options)
-        asked = {"live trials": options.live or 0, "seeds": options.seeds or 0}
-        if options.budget_s is not None and not options.exact:
-            asked = {}
-        if precision is not None:
-            asked["seeds"] = precision.most
-        for what, each in asked.items():
-            total = sum(cell.of(each) if what == "seeds" else each for cell in cells)
-            limits.TRIALS.check_total(total, f"{plural(len(cells), 'cell')} with {limits.number(each)} {what} each")
+        return planning.plan(*settled_by(self, options))[:2]
 
     def calibration(self, options: Options) -> Calibration | None:
         """Return the calibration that gives simulated trials their service times, or None for the default times.
@@ -334,16 +245,7 @@ class Sweep:
         Raises:
             UsageError: no floor is stored for this machine, or the run's folder was begun with other service times.
         """
-        asked = self.service if options.service is None else options.service
-        check_service(asked)
-        folder = None if options.out is None else RunFolder(options.out)
-        before = None if folder is None else folder.description()
-        if before is None or not before.sittings:
-            return kept() if asked == "calibrated" else None
-        began = "default" if before.calibration is None else "calibrated"
-        if options.service is not None and asked != began:
-            raise UsageError(f"{folder} began with {began} service times: give another folder with --out")
-        return before.calibration
+        return planning.calibration_of(self, options)
 
     def resolve(self, options: Options) -> Options:
         """Validate the options, and fill in the sweep's own values for those that were not given.
@@ -351,42 +253,7 @@ class Sweep:
         Raises:
             UsageError: a number is out of range.
         """
-        if options.resolved:
-            return options
-        options = replace(options, decide=(options.decide or self.decide) and not options.no_decide)
-        seeds = self.seeds if options.seeds is None else options.seeds
-        live = self.live if options.live is None else options.live
-        own_budget = race.BUDGET_S if options.decide else self.budget_s
-        budget = own_budget if options.budget_s is None else options.budget_s
-        if options.runtime not in (None, "sim", "ray"):
-            raise UsageError(f"unknown runtime {options.runtime!r}: sim or ray")
-        if options.runtime == "sim":
-            live = 0
-        if options.runtime == "ray":
-            # Nothing is simulated, so an explicit number of seeds means that many live trials.
-            live, seeds = (options.seeds or max(live, 1)) if options.live is None else live, 0
-        for name, value in (("seeds", seeds), ("live", live)):
-            if value < 0:
-                raise UsageError(f"{name} {value} is out of range: at least 0")
-        if live and self.compute is not None:
-            raise self._error_for_compute("nothing of this sweep runs live")
-        if seeds + live == 0:
-            raise UsageError("nothing to run: neither seeds nor live trials are asked for")
-        if budget is not None and not 0 < budget < math.inf:
-            raise UsageError(f"budget {budget:g} is out of range: seconds, above 0")
-        if options.precision is not None and not 0 < options.precision < math.inf:
-            raise UsageError(f"precision {options.precision:g} is out of range: a share of the median, above 0")
-        if options.precision is not None and options.seeds is not None:
-            raise UsageError("give either seeds or a precision: the precision decides the number of seeds")
-        for name, number in (("jobs", options.jobs), ("cells", options.cells)):
-            if number is not None and number < 1:
-                raise UsageError(f"{name} {number} is out of range: at least 1")
-        limits.PROCESSES.check(options.jobs or 0, "jobs")
-        waiting.limits(options.wait_s)
-        limit_in_bytes(options.evidence_mb)
-        exact = options.seeds is not None and options.budget_s is None and not options.decide
-        options = replace(options, seeds_asked=options.seeds, live_asked=options.live)
-        return replace(options, seeds=seeds, live=live, budget_s=budget, exact=exact, resolved=True)
+        return planning.resolved(self, options)
 
     def run(self, options: Options | None = None, script: str = "") -> SweepResult:
         """Run the trials that are not stored yet, and return the result of the whole sweep.
@@ -394,97 +261,20 @@ class Sweep:
         Raises:
             UsageError: the sweep or an option is invalid. Nothing was started or written.
         """
-        if self.origin is not None:
-            sweep, asked = settled(self, options or Options())
-            if not asked.script:  # the command that resumes it has to say all that it declares
-                asked = replace(asked, want=asked.want or sweep.want, show=(*sweep.show, *asked.show))
-            return sweep.run(asked, script)
-        cells, options, skipped = self._plan(options or Options())
-        calibration, with_faults = self.calibration(options), self.under(options)
-        fixed = self.fixed or shlex.join(word for fault in options.faults for word in ("--fault", fault))
-        check_resumed(options.out, self.name, fixed)
-        faults = with_faults._fault_axes(options.overrides)
-        if not options.seeds:
-            check_installed(cells)
-            check_rights(cells)
-        live = [cell.trial("ray", seed) for cell in cells if options.live and cell.lives for seed in (1, 2)]
-        links = same_links(live, options.address)
-
-        def calibrated_cell_at(point: Point) -> Cell:
-            return changed(calibrated([with_faults.cell_at(point, options.overrides)], calibration), links)[0]
-
-        description = Description(
-            name=self.name,
-            question=self.question,
-            script=script,
-            seeds=options.seeds or 0,
-            live=options.live or 0,
-            budget_s=options.budget_s,
-            metric=self.metric,
-            biases=tuple(self.biases),
-            read=read_lines(options.overrides, self.files, self.grid),
-            calibration=calibration,
-            precision=self._precision(options),
-            stated=(*self.stated, *stated_by(cells), *faults.stated(), *options.notes),
-            shown=self._shown_columns(options),
-            want=options.want or self.want,
-            command=self.command,
-            fixed=fixed,
-            skipped=skipped,
-            decide=options.decide,
-            resume=resuming.command_of(self.command, options),
-            conditions=(*self.conditions, *faults.grid),
-            variants=tuple(self.variants),
-            choose=tuple(self.choose),
-            titles=dict(self.titles),
-            shares=tuple(self.shares),
-            maximised=tuple(self.maximised),
-        )
-        if options.out is not None:
-            mirror.check_writable(options.out)  # fail before waiting for a cluster
-        if options.address is not None:
-            from ..run import find_cluster
-
-            find_cluster(options.address)  # fail before anything is written
-        return Phases(
-            description,
-            changed(cells, links),
-            options,
-            entry=self.runs,
-            at=calibrated_cell_at,
-            build=self.trial,
-            report=_write_partial_report,
-        ).run()
-
-    def _shown_columns(self, options: Options) -> tuple[str, ...]:
-        """Return the columns that ``--show`` names. A name may be given with or without its unit."""
-        own = [self.show] if isinstance(self.show, str) else self.show
-        names = [name.strip() for each in (*own, *options.show) for name in each.split(",")]
-        if self.measure is None and self.compute is None:
-            return tuple(dict.fromkeys(column_of(name, "metric in --show") for name in names))
-        return tuple(dict.fromkeys(names))  # these may be the script's own metrics, which are not known yet
-
-    def _precision(self, options: Options) -> Precision | None:
-        """Return the precision to reach in this run. An explicit number of seeds turns the sweep's own off."""
-        if options.precision is not None:
-            declared = self.precision or Precision(metric=self.metric, width=options.precision)
-            return msgspec.structs.replace(declared, width=options.precision)
-        return self.precision if options.seeds_asked is None else None
+        return starting.run(*settled_by(self, options or Options()), script)
 
     def main(self, argv: Sequence[str] | None = None) -> int:
         """Run the sweep as a script that takes the options of ``bench sweep``, and return the exit code."""
-        from .command import parse
-
-        script = script_name(Path(sys.argv[0]))
-        sweep = titled(self, sys.modules["__main__"])
-        options = parse(sweep, sys.argv[1:] if argv is None else argv)
-        return execute(sweep, replace(options, began=options.began or process_start()), script, Path(sys.argv[0]))
+        return script_command.main(self, argv)
 
 
-def _write_partial_report(result: SweepResult) -> None:
-    """Write the report of a sweep that ended early. It omits the script's conclusion, which may need all trials."""
-    from ..report import render
+def _is_field(keyword: str, value: Any) -> bool:
+    """Whether a keyword of :meth:`Sweep.of` sets a field of the sweep. An option of the same name comes first.
 
-    report = render(result, result.folder / "report.html")
-    mirror.push(report)
-    print(f"report: {mirror.shown(report)}")
+    Raises:
+        UsageError: it is a field that the description fills in.
+    """
+    if keyword in (*BUILT, "compute", "spec"):
+        raise UsageError(f"{keyword} is not for Sweep.of, which builds the trials itself: use Sweep({keyword}=...)")
+    is_option = keyword in (*Options.keywords(), *of_cells()) and not isinstance(value, Precision)
+    return not is_option and any(each.name == keyword for each in fields(Sweep))

@@ -15,9 +15,10 @@ from ..execution.runner import Runner
 from ..provenance import provenance
 from ..results.grid import Cell, Point
 from ..results.repeats import key_of, superseded
-from ..results.result import Options, SweepResult
+from ..results.result import SweepResult
 from ..results.searches import asks_capacity, is_search, with_capacities
 from ..results.store import Description, Row, RunFolder, Search
+from ..spec.sweep_options import Options
 from ..stats.looks import Precision
 from ..trial.capacity import CAPACITY, MAX, RATE
 from ..trial.remedies import round_trips

@@ -10,11 +10,12 @@ from ..execution.preloads import live_preload_s
 from ..execution.runner import LIVE_OVERHEAD_S
 from ..platforms import usable_cores
 from ..results.grid import Cell, axis_title, describe, show
-from ..results.result import Options
 from ..results.searches import is_search
+from ..spec.sweep_options import Options
 from ..units import plural
 from .capacity import expected_probes
-from .origin import settled
+from .described import settled_by
+from .planning import plan, precision_of
 from .preparing import estimate_s
 from .probes import LIVE_S
 
@@ -26,11 +27,11 @@ def dry_run(sweep: Sweep, options: Options) -> None:
     """Print the cells, their number and about how long they will take."""
     from ..subject import subject_of
 
-    sweep, options = settled(sweep, options)
-    cells, options, skipped = sweep._plan(options)
+    sweep, options = settled_by(sweep, options)
+    cells, options, skipped = plan(sweep, options)
     commands = {cell.label: subject_of(cell.template.protocol).commands(cell.template) for cell in cells}
     seeds, live = options.seeds or 0, options.live or 0
-    precision = sweep._precision(options)
+    precision = precision_of(sweep, options)
     if precision is not None and seeds:
         seeds = precision.first
     titles = [axis_title(name) for name in cells[0].point]

@@ -24,14 +24,14 @@ from ..execution.runner import stop_on_sigterm
 from ..explanation import beside_a_result, check_explainable, explain_sweep
 from ..literal import escaped_output
 from ..results import mirror
-from ..results.result import Options
+from ..spec.sweep_options import Options
 from ..summary import summarize
 from ..summary.judging import Outcome
 from ..units import were
 from . import publishing
+from .described import settled_by
 from .dryrun import dry_run
 from .explain import refusal
-from .origin import in_its_words, settled
 from .phases import how_to_resume, stopped_before_report
 from .plots import conclusion_of
 from .preparing import typed_name
@@ -56,10 +56,7 @@ def process_start() -> float:
 def execute(sweep: Sweep, options: Options, script: str = "", path: Path | None = None) -> int:
     """Run a sweep, print its answer and write its report. Return the exit code, which is 130 after Ctrl-C."""
     try:
-        with in_its_words(sweep, _typed_flags(options)):
-            if sweep.origin is not None:
-                sweep, options = settled(sweep, options)
-                sweep.chosen(options)  # only its errors are about arguments; later ones may quote commands
+        sweep, options = settled_by(sweep, options)
         echo(options.overrides, sweep.files, sweep.grid)
         if options.dry_run:
             dry_run(sweep, options)
@@ -74,12 +71,6 @@ def execute(sweep: Sweep, options: Options, script: str = "", path: Path | None 
         return EXIT_HARNESS
     except OSError as error:
         return storage_exit(error)
-
-
-def _typed_flags(options: Options) -> list[str]:
-    """The words of the command line that may have replaced a script's arguments."""
-    flags = {"--fault": options.faults, "--want": options.want, "--show": options.show, "--runtime": options.runtime}
-    return [*options.overrides, *(flag for flag, value in flags.items() if value)]
 
 
 def _execute(sweep: Sweep, options: Options, script: str, path: Path | None) -> int:

@@ -35,7 +35,7 @@ def axes_help(sweep: Sweep, script: Path) -> str:
         lines.append(f"  {name}={shlex.quote(','.join(_typed(name, value) for value in values))}")
         if about := " ".join(filter(None, [sweep.axes.get(name, ""), *_notes(sweep, name, values)])):
             lines.append(wrapped(about, " " * 6))
-    if sweep.origin is not None:
+    if sweep.spec is not None:
         lines += ["", "The script stands for this command. Options and axes that you give replace these:"]
         return "\n".join([*lines, wrapped(sweep.command, "  ")])
     return "\n".join([*lines, "", wrapped(f"For an answer from your own numbers, {_ask(script)}.", "")])

@@ -34,9 +34,10 @@ from ..results.grid import Build, Cell, Point, describe
 from ..results.lock import alone
 from ..results.mirror import shown
 from ..results.repeats import key_of
-from ..results.result import Options, SweepResult
+from ..results.result import SweepResult
 from ..results.store import Description
 from ..runtime import gcs
+from ..spec.sweep_options import Options
 from ..summary.goals import goal_of
 from ..units import plural
 from .bookkeeping import Bookkeeping

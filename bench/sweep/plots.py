@@ -15,7 +15,6 @@ from ..results.result import Conclusion, SweepResult
 from ..summary.clients import PARTS
 from ..summary.metrics import column_of
 from ..trial.capacity import MAX
-from .origin import rewording
 
 if TYPE_CHECKING:
     from ..report.plotting.request import Request
@@ -87,8 +86,7 @@ def _each(plots: Sequence[Any], use: Callable[[Request], None]) -> list[str]:
     for at, plot in enumerate(plots):
         try:
             _check_arguments(plot, keywords)
-            with rewording({"--" + name.replace("_", "-"): name for name in keywords}):
-                use(request_of(**plot))
+            use(request_of(**plot))
         except UsageError as error:
             problems.append(f"plots[{at}]: {error}")
     return problems

@@ -17,6 +17,7 @@ from ..provenance import ROOT
 from ..results.files import check_ours
 from ..results.grid import Cell, Point
 from ..results.mirror import shown
+from ..results.spelling import same_words
 from ..results.store import RunFolder
 from ..subject import subject_of
 from ..trial.claims import stated
@@ -86,7 +87,7 @@ def check_resumed(folder: Path | None, name: str, fixed: str) -> None:
         return
     check_ours(folder, "sweep.json")
     before = RunFolder(folder).description()
-    if before is not None and before.name == name and (began := hide_in_line(before.fixed)) != fixed:
+    if before is not None and before.name == name and not same_words(began := hide_in_line(before.fixed), fixed):
         raise UsageError(
             f"{shown(folder)} holds trials with {began or 'no options'}, not with {fixed or 'no options'}: "
             f"give the same to resume it, or another folder with --out{why_another(began, fixed)}"

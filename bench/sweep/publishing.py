@@ -21,8 +21,9 @@ from ..provenance import ROOT
 from ..report.sentences.conclusions import alike_by, recommended
 from ..results.grid import Cell, Point, calibrated, describe
 from ..results.repeats import MOST_REPEATS, key_of
-from ..results.result import Options, SweepResult
+from ..results.result import SweepResult
 from ..results.store import Description, Row, RunFolder
+from ..spec.sweep_options import Options
 from ..trial import Trial
 from .digests import grid_digest, measure_digest, script_digest
 from .plots import conclusion_of

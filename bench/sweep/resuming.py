@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import shlex
+from dataclasses import replace
 
-from ..results.result import Options
+from ..spec.sweep_options import Options
+from ..spec.trial_options import TrialOptions
 
 
 def command_of(command: str, options: Options) -> str:
@@ -17,22 +19,9 @@ def command_of(command: str, options: Options) -> str:
     if not command and not options.script:
         return ""
     words = words_of(options.script, options) if options.script else shlex.split(command)
-    for flag, values in (("--fault", options.faults), ("--show", options.show), ("--note", options.notes)):
-        words += [word for value in values for word in (flag, value)]
-    given = {
-        "--want": options.want or None,
-        "--runtime": None if not options.script and options.runtime == "ray" else options.runtime,
-        "--seeds": options.seeds_asked,
-        "--live": options.live_asked,
-        "--precision": options.precision,
-        "--cells": options.cells,
-        "--jobs": options.jobs,
-        "--address": options.address,
-        "--wait": options.wait_s,
-        "--evidence-mb": options.evidence_mb,
-    }
-    words += [word for flag, value in given.items() if value is not None for word in (flag, str(value))]
-    return shlex.join([*words, *["--no-floor"] * (not options.floor), *["--fail-on-harm"] * options.fail_on_harm])
+    runtime = None if not options.script and options.runtime == "ray" else options.runtime
+    asked = replace(options, runtime=runtime, seeds=options.seeds_asked, live=options.live_asked)
+    return shlex.join([*words, *TrialOptions(fault=tuple(options.faults)).words(), *asked.resuming()])
 
 
 def words_of(script: str, options: Options) -> list[str]:

@@ -9,7 +9,7 @@ from ..errors import UsageError
 from ..faults.validation import check_runtime
 from ..platforms import require_linux
 from ..results.grid import Cell
-from ..results.result import Options
+from ..spec.sweep_options import Options
 
 
 def only_live(cell: Cell) -> bool:

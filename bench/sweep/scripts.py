@@ -9,19 +9,16 @@ import ast
 import functools
 import shlex
 import sys
-from collections.abc import Iterable, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Collection, Iterable, Sequence
+from dataclasses import dataclass
 from pathlib import Path
 from types import ModuleType
 
-from ..bundle import functions, loading
-from ..errors import UsageError, unknown_name
+from .. import plugins
+from ..bundle import families, functions, loading
+from ..errors import UsageError, nearest_name, unknown_name
 from ..provenance import ROOT
-from ..results.result import Options
-from .api import Sweep
-from .executing import execute, process_start
-from .origin import titled
-from .preparing import script_name
+from ..subject import all_names, declares_family, subject_of
 
 FOLDER = ROOT / "experiments"
 
@@ -123,25 +120,6 @@ def _names(path: Path) -> tuple[str, str]:
     return path.stem, f"{path.parent.name}/{path.stem}"
 
 
-def load(path: Path) -> Sweep:
-    """The ``sweep`` of a script.
-
-    Raises:
-        UsageError: the script fails, or declares none.
-    """
-    module = module_of(path, "sweep")
-    sweep = getattr(module, "sweep", None)
-    if not isinstance(sweep, Sweep):
-        others = [name for name, value in vars(module).items() if isinstance(value, Sweep)]
-        hint = (
-            f"it calls its sweep {others[0]}: call it sweep"
-            if others
-            else "assign a bench.sweep.Sweep to the name sweep"
-        )
-        raise UsageError(f"the script {path} declares no sweep: {hint}")
-    return titled(sweep, module)
-
-
 def declared(path: Path, what: str) -> object:
     """What a script has under that name; None if nothing.
 
@@ -166,19 +144,40 @@ def module_of(path: Path, what: str) -> ModuleType:
     return module
 
 
-def cli_run(path: str | Path, overrides: Sequence[str] = (), options: Options | None = None) -> int:
-    """What ``bench sweep SCRIPT key=v1,v2 ...`` does; returns the exit code.
+def script_of(
+    name: str | Path, what: str = "sweep", *, others: Sequence[object] = (), given: Collection[str] = ()
+) -> Path | None:
+    """Return the path of the sweep or study script of that name, or None for a protocol or a real system.
+
+    A file that declares a protocol counts as a protocol. If a script and a protocol have the same name, the script is
+    chosen, unless the rest of the command makes sense only for a protocol.
 
     Args:
-        path: of a script, or its name as in :func:`discover`.
-        overrides: ``key=v1,v2``.
-        options: None for the script's own.
+        name: the first name on the command line.
+        what: ``sweep`` or ``study``.
+        others: the other names on the command line.
+        given: the options of ``bench run`` that were given. Any but ``--fault`` selects the protocol.
 
     Raises:
-        UsageError: no such script, or it cannot be loaded. A bad grid or option is printed and returns 2.
+        UsageError: the name is not that of a script, a protocol or a real system.
     """
-    script = find(path)
-    sweep = load(script)
-    options = options or Options()
-    began = process_start() if options.began is None else options.began
-    return execute(sweep, replace(options, overrides=tuple(overrides), began=began), script_name(script), script)
+    compared = any(not isinstance(each, str) or subject_of(each).installed or each.endswith(".py") for each in others)
+    only_for_protocols = compared or set(given) - ({"fault"} if what == "sweep" else set())
+    installed = subject_of(str(name)).installed
+    if installed and (only_for_protocols or not (Path(name).is_file() or named(str(name), what))):
+        return None
+    located = families.locate(Path(name)) if str(name).endswith(".py") else None
+    try:
+        path = find(name if located is None or located == Path(name).resolve() else located, what)
+    except UnknownScriptError:
+        text = str(name)
+        if "/" in text:
+            raise
+        if text.lower() in (*plugins.AKIN, *plugins.PARTS):
+            raise plugins.unknown_product(f"{what} script or protocol", text, ()) from None
+        verb = "list sweeps" if what == "sweep" else "tune"
+        stems = [script.path.stem for script in discover(what=what)]
+        known = {*stems, *all_names()}
+        nearest = nearest_name(f"{what} script", text, known)
+        raise UsageError(f"{nearest} ('bench {verb}' lists the scripts, and 'bench list' the protocols)") from None
+    return None if declares_family(path) else path

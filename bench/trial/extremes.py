@@ -7,7 +7,7 @@ its own, so leaving one out changes little else. One that the protocol's ``valid
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Iterable
 from random import Random
 from typing import Any, NamedTuple
 
@@ -282,13 +282,13 @@ def with_extremes(trial: Trial, names: Collection[str], fixed: Collection[str] =
     return trial
 
 
-def parse_extremes(text: str) -> tuple[str, ...]:
-    """The value of ``--extremes``: names with commas, or ``none``.
+def extremes_named(given: Iterable[str]) -> tuple[str, ...]:
+    """The value of ``--extremes``: these names, without ``none``.
 
     Raises:
         UsageError: a name is unknown.
     """
-    names = tuple(name.strip() for name in text.split(",") if name.strip() != NONE)
+    names = tuple(name.strip() for name in given if name.strip() != NONE)
     for name in names:
         if name not in EXTREMES:
             raise unknown_name("extreme", name, (*EXTREMES, NONE))

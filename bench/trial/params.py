@@ -11,10 +11,12 @@ import enum
 import functools
 import inspect
 import math
+import os
 import re
 import types
 import typing
 from collections.abc import Iterable, Mapping
+from contextlib import suppress
 from typing import Any, Literal, NamedTuple
 
 import msgspec
@@ -27,6 +29,8 @@ from ..errors import Refused, UsageError, unknown_name
 from ..units import check_seconds, parse_duration, parse_size, seconds
 
 CLIENT = "client."
+RATIO = 2.0
+"""The upper end of a range over its lower end, where the default does not give one."""
 _TRUE = ("true", "on", "yes")
 _FALSE = ("false", "off", "no")
 
@@ -90,7 +94,7 @@ def _field(family: Family, name: str) -> _Field:
     raise unknown_name(f"parameter of {family.name}", name, fields)
 
 
-# --- from text ------------------------------------------------------------------------------------------------------
+# --- from text and values of Python ---------------------------------------------------------------------------------
 
 
 class _Unreadable(ValueError):
@@ -217,38 +221,103 @@ def _in_bytes(field: _Field) -> bool:
     return "bytes" in re.split(r"[^a-z]+", f"{field.name} {sentence}".lower())
 
 
-def parse_param(family: Family, text: str) -> tuple[str, Any]:
-    """``election_timeout_s=150ms..300ms`` as (name, value); the name and the type are those of the field.
+def _take(given: Any, annotation: Any, in_seconds: bool) -> Any:
+    """A value of Python as one of the annotated type. Text is read as on the command line.
+
+    Raises:
+        _Unreadable: it is none.
+    """
+    if isinstance(given, enum.Enum):
+        given = given.value
+    if isinstance(given, str | os.PathLike):
+        return _read(str(given).strip(), annotation, in_seconds)
+    origin, arguments = typing.get_origin(annotation), typing.get_args(annotation)
+    if origin in (types.UnionType, typing.Union):
+        for member in sorted(arguments, key=lambda each: each is str):  # str takes anything, so it comes last
+            with suppress(_Unreadable):
+                return _take(given, member, in_seconds)
+    elif origin is tuple:
+        parts = given if isinstance(given, tuple | list) else (given,)
+        arguments = (arguments[0],) * len(parts) if arguments[-1] is Ellipsis else arguments
+        if len(parts) == len(arguments):
+            return tuple(_take(part, each, in_seconds) for part, each in zip(parts, arguments, strict=True))
+    elif annotation is str:  # a quorum, for one, is a name or a number
+        return "..".join(map(format_value, given)) if isinstance(given, tuple | list) else format_value(given)
+    elif choices := _choices(annotation):
+        for choice in (each for each in choices if format_value(each) == format_value(given)):
+            return choice
+    elif given is None or isinstance(given, bool):
+        if annotation is type(given):
+            return given
+    elif isinstance(given, int | float) and annotation in (int, float):
+        with suppress(OverflowError, ValueError):
+            if math.isfinite(value := annotation(given)) and (annotation is float or value == given):
+                return value
+    raise _Unreadable
+
+
+def default_of(family: Family, name: str) -> Any:
+    """The default of a parameter, as :func:`read_param` would return it."""
+    return read_param(family, name, _field(family, name).default)[1]
+
+
+def range_ratio(family: Family, name: str) -> float | None:
+    """The upper end over the lower end in the default of a parameter that is a range; None for any other."""
+    field = _field(family, name)
+    if not _expected(field.annotation, False)[0].startswith("a range"):
+        return None
+    is_pair = isinstance(field.default, tuple) and len(field.default) == 2
+    return field.default[1] / field.default[0] if is_pair and field.default[0] > 0 else RATIO
+
+
+def is_single_number(given: Any) -> bool:
+    """Whether a value is one number, or the text of one with or without a unit."""
+    if isinstance(given, str):
+        return re.fullmatch(r"\d*\.?\d[\w-]*", given.strip()) is not None
+    return isinstance(given, int | float) and not isinstance(given, bool)
+
+
+def read_param(family: Family, name: str, given: Any) -> tuple[str, Any]:
+    """The name and the value of a parameter as its field has them. ``given`` is text or a value of Python.
+
+    A single number for a range is its lower end. The upper end keeps the ratio that the default has.
 
     Raises:
         UsageError: no such parameter, or not a value of its type.
     """
-    name, equals, value = text.partition("=")
-    name, value = name.strip(), value.strip()
-    if not equals or not name:
-        raise UsageError(f"parameter {text!r} is malformed: write name=value, as in election_timeout_s=0.15..0.3")
-    field = _field(family, name)
-    if re.fullmatch(r"[\d.]+\s*[A-Za-z]+", value) and _in_bytes(field):
-        value = str(parse_size(value, f"parameter {name}"))
+    field, in_seconds = _field(family, name), _in_seconds(name)
+    if isinstance(given, str) and re.fullmatch(r"[\d.]+\s*[A-Za-z]+", given) and _in_bytes(field):
+        given = parse_size(given, f"parameter {name}")
     try:
-        return field.name, _read(value, field.annotation, _in_seconds(name))
+        if is_single_number(given) and (ratio := range_ratio(family, name)) is not None:
+            low = _take((given, given), field.annotation, in_seconds)[0]
+            high = type(low)(low * ratio)
+            return field.name, (low, whole_ns(high) if in_seconds else high)
+        return field.name, _take(given, field.annotation, in_seconds)
     except _Unreadable:
         choices = _choices(field.annotation)
         if choices:
-            raise unknown_name(f"value of parameter {name}", value, map(str, choices)) from None
-        what, example = _expected(field.annotation, _in_seconds(name))
-        raise UsageError(f"parameter {name}={value!r} is not {what}: write {name}={example}") from None
+            raise unknown_name(f"value of parameter {name}", str(given), map(str, choices)) from None
+        what, example = _expected(field.annotation, in_seconds)
+        raise UsageError(f"parameter {name}={given!r} is not {what}: write {name}={example}") from None
 
 
-def parse_params(family: Family, texts: Iterable[str]) -> dict[str, Any]:
-    """Several ``name=value``.
+def whole_ns(value: Any) -> Any:
+    """Seconds, or a tuple of them, rounded to nanoseconds. Any other value stays."""
+    if isinstance(value, tuple):
+        return tuple(map(whole_ns, value))
+    return round(value, 9) if isinstance(value, float) and value > 0 else value
+
+
+def read_params(family: Family, given: Iterable[tuple[str, Any]]) -> dict[str, Any]:
+    """Several names with their values, as :func:`read_param` reads them.
 
     Raises:
         UsageError: one is wrong, or given twice.
     """
     params: dict[str, Any] = {}
-    for text in texts:
-        name, value = parse_param(family, text)
+    for each in given:
+        name, value = read_param(family, *each)
         if name in params:
             raise _given_twice(family, name)
         params[name] = value
@@ -290,16 +359,14 @@ def drawn_seeds(family: Family, params: Mapping[str, Any], seed: int) -> dict[st
     return {name: seed % 2**63 for name in seed_names(family) if params.get(name) == PER_TRIAL}
 
 
-def check_units(family: Family, texts: Iterable[str]) -> None:
-    """Ask for the unit of numbers that somebody typed and that make no sense in seconds (``election_timeout_s=150``).
+def check_units(family: Family, name: str, given: Any) -> None:
+    """Ask for the unit of a number that makes no sense in seconds, such as ``election_timeout_s=150``.
 
     Raises:
         UsageError: the question.
     """
-    for text in texts:
-        name, _, value = (part.strip() for part in text.partition("="))
-        if _in_seconds(name):
-            check_seconds(name, value, largest(_field(family, name).default))
+    if _in_seconds(name):
+        check_seconds(name, format_value(given), largest(_field(family, name).default))
 
 
 def largest(*values: Any) -> float:
@@ -387,6 +454,14 @@ def format_value(value: Any) -> str:
         parts = [format_value(part) for part in value]
         return "..".join(parts) if len(parts) == 2 else ",".join(parts)
     return str(value)
+
+
+def format_param(name: str, value: Any) -> str:
+    """Like :func:`format_value`, with a unit after seconds that :func:`check_units` might ask about."""
+    text = format_value(value)
+    if not _in_seconds(name) or isinstance(value, str):
+        return text
+    return "".join(re.sub(r"^\d{2,}(\.\d+)?$", r"\g<0>s", part) for part in re.split(r"(\.\.|,)", text))
 
 
 def _attribute_docs(struct: type) -> dict[str, str]:

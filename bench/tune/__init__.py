@@ -8,7 +8,8 @@ A script declares a :class:`Study` and calls :func:`main`::
         raise SystemExit(main(study))
 """
 
-from .api import TuneOptions, tune
+from ..spec.study_options import TuneOptions
+from .api import tune
 from .command import main
 from .frames import StudyRun
 from .outcome import StudyResult

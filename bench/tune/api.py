@@ -23,13 +23,14 @@ from ..results import mirror
 from ..results.grid import axis_title, listed
 from ..results.lock import alone
 from ..results.store import RunFolder
-from ..sweep.origin import in_its_words, settled
+from ..spec.study_options import TuneOptions
 from ..sweep.phases import stopped_before_report
 from ..sweep.preparing import default_folder, typed_name
 from ..sweep.race import BUDGET_S
 from ..units import plural, were
 from . import advice, feasibility, racing, stability, steps
 from .confirming import Again, Contest
+from .described import settled_by
 from .dryrun import dry_run as dry_run
 from .estimate import warned
 from .goals import labels_of
@@ -37,7 +38,6 @@ from .limiting import limits
 from .live import LiveResult, again_live
 from .log import Log, Measurement
 from .measuring import Measuring, Wanted
-from .options import TuneOptions as TuneOptions
 from .options import begun, echo_files, files_read, unused_settings
 from .options import check as check
 from .options import resolve as resolve
@@ -281,7 +281,7 @@ def tune(study: Study, options: TuneOptions | None = None, script: str = "") -> 
     Raises:
         UsageError: nothing was started or written.
     """
-    study, asked = settled(study, options or TuneOptions())
+    study, asked = settled_by(study, options or TuneOptions())
     study = resolve(study, asked)
     check(study, call=begun(study, asked) is None)
     sitting = Tuning(study, asked, script)
@@ -295,9 +295,7 @@ def _resume(study: Study, options: TuneOptions, script: str) -> str:
     words = shlex.split(study.command) or [options.script or script]
     if study.command and options.script:  # the script would fill in its own goal and runtime, and not the folder's
         words = [options.script, *options.changes, *_goal_and_runtime(study)]
-    given = {"--jobs": options.jobs, "--address": options.address, "--wait": options.wait_s}
-    words += [word for flag, value in given.items() if value is not None for word in (flag, str(value))]
-    return shlex.join(["bench", "tune", *words, *["--no-floor"] * (not options.floor)])
+    return shlex.join(["bench", "tune", *words, *options.resuming()])
 
 
 def _afresh(study: Study, options: TuneOptions) -> str:
@@ -313,12 +311,7 @@ def _goal_and_runtime(study: Study) -> list[str]:
 @escaped_output()
 def execute(study: Study, options: TuneOptions, script: str = "", path: Path | None = None) -> int:
     """Run, report, and print the answer; return the exit code, which is 4 where nothing keeps the constraints."""
-    typed = [*options.settings, *["--want"] * bool(options.want), *["--across"] * bool(options.across)]
-    with in_its_words(study, typed):
-        if study.origin is not None:
-            study, options = settled(study, options)
-            resolve(study, replace(options, out=None))  # only its errors are about arguments; later ones quote commands
-    return _execute(study, options, script, path)
+    return _execute(*settled_by(study, options), script, path)
 
 
 def _execute(study: Study, options: TuneOptions, script: str, path: Path | None) -> int:

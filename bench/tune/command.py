@@ -1,77 +1,61 @@
-"""The command line of a study's script: that of ``bench tune``."""
+"""The command line of a study's script, which is the same for ``bench tune FILE`` and ``python FILE``."""
 
 from __future__ import annotations
 
 import sys
 from collections.abc import Sequence
+from dataclasses import replace
 from pathlib import Path
-from typing import Any
+from types import ModuleType
 
-import click
-
-from ..errors import UsageError, storage_exit
-from ..literal import escaped_output
-from ..options import SectionedCommand, command_start, tune_options
-from ..results.mirror import folder_for
-from ..sweep.origin import titled
+from ..exits import exit_code
+from ..options import asks_for_help, options_text
+from ..runtime.address import probe
+from ..spec.command_lines import parse_study, study_parameters
+from ..spec.keywords import title_of
+from ..spec.layers import Spec
+from ..spec.study_options import TuneOptions
+from ..spec.trial_options import of_cells
 from ..sweep.preparing import script_name
-from .api import TuneOptions, execute
+from .api import execute
+from .described import settled, settled_by
 from .study import Study
 
 
-def options_of(settings: Sequence[str], given: dict[str, Any]) -> TuneOptions:
-    """From what click found."""
-    given["plain"] = True if given["plain"] else None
-    given["out"] = None if given["out"] is None else folder_for(given["out"])
-    given["floor"] = not given.pop("no_floor", False)
-    given["began"] = command_start()
-    label, asked = given.pop("publish_as", None), given.pop("publish", False)
-    return TuneOptions(settings=tuple(settings), publish="" if asked and label is None else label, **given)
+def titled(study: Study, script: ModuleType) -> Study:
+    """Name a study of ``Study.of`` after its script, and take its question from there, unless it has its own."""
+    return study if study.spec is None else replace(study, **title_of(script, study.name, study.question))
 
 
-def parse(arguments: Sequence[str]) -> TuneOptions:
-    """The options of a command line, after the name of the study.
+def launch(study: Study, given: Spec[TuneOptions], path: Path | None = None) -> int:
+    """Run a study with what a command line gave, and return the exit code. ``path`` is that of its script.
 
     Raises:
-        UsageError: they are malformed.
+        UsageError: the command line is invalid.
     """
-
-    # The options of bench run are among the settings of a study of Study.of.
-    @click.command(cls=SectionedCommand, context_settings={"ignore_unknown_options": True})
-    @click.argument("settings", nargs=-1)
-    @tune_options
-    def command(settings: tuple[str, ...], **given: Any) -> TuneOptions:
-        return options_of(settings, given)
-
-    try:
-        found: TuneOptions = command.main(list(arguments), standalone_mode=False)
-    except click.ClickException as error:
-        raise UsageError(error.format_message()) from None
-    return found
+    if given.running.address is not None:
+        probe(given.running.address)
+    return execute(*settled(study, given), "" if path is None else script_name(path), path)
 
 
-@escaped_output()
-def main(study: Study, argv: Sequence[str] | None = None) -> int:
-    """The command line of a script; returns the exit code. ``--help`` and malformed arguments end the process."""
-    study = titled(study, sys.modules["__main__"])
+def _help(study: Study, path: Path) -> str:
     takes = f"KEY=VALUE changes a setting: {', '.join(study.settings)}."
-    if study.origin is not None:
+    if study.spec is not None:
         takes = "It also takes the values and options of 'bench tune PROTOCOL', which replace the script's own."
-    context = {"help_option_names": ["-h", "--help"], "ignore_unknown_options": study.origin is not None}
+    options = options_text([each for each in study_parameters() if study.spec or each.name not in of_cells()])
+    question = study.question or settled_by(study, TuneOptions())[0].question
+    return "\n\n".join([f"Usage: python {path} [OPTIONS] [KEY=VALUE]...", question, takes, options])
 
-    @click.command(cls=SectionedCommand, help=f"{study.question}\n\n{takes}", context_settings=context)
-    @click.argument("settings", nargs=-1, metavar="[KEY=VALUE]...")
-    @tune_options
-    def command(settings: tuple[str, ...], **given: Any) -> int:
-        script = Path(sys.argv[0])
-        return execute(study, options_of(settings, given), script_name(script), script)
 
-    try:
-        return int(command.main(list(sys.argv[1:] if argv is None else argv), standalone_mode=False) or 0)
-    except click.ClickException as error:
-        print(f"bench: {error.format_message()}", file=sys.stderr)
-    except UsageError as error:
-        print(f"bench: {error}", file=sys.stderr)
-    except OSError as error:
-        return storage_exit(error)
-    return 2
+def main(study: Study, argv: Sequence[str] | None = None) -> int:
+    """Run a study as a script that takes the options of ``bench tune``, and return the exit code."""
+    words, path = sys.argv[1:] if argv is None else argv, Path(sys.argv[0])
+    study = titled(study, sys.modules["__main__"])
+
+    def run() -> int:
+        if asks_for_help(words):
+            print(_help(study, path))
+            return 0
+        return launch(study, parse_study(words), path)
+
+    return exit_code(run)

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from ..results.grid import show
-from ..sweep.origin import settled
 from ..sweep.race import BUDGET_S
 from ..units import plural
 from .conditions import condition_text
+from .described import settled_by
 from .estimate import confirming, told
 from .options import TuneOptions, check, resolve, unused_settings
 from .runtimes import corners
@@ -23,7 +23,7 @@ def _within(name: str, range_: Range) -> str:
 
 def dry_run(study: Study, options: TuneOptions) -> None:
     """Print what would be tried, and about how much that is."""
-    study, options = settled(study, options)
+    study, options = settled_by(study, options)
     study = resolve(study, options)
     check(study)
     points = study.points

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 import shlex
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from itertools import product
 from pathlib import Path
 from typing import Any
@@ -22,15 +22,17 @@ from ..results.files import check_ours
 from ..results.grid import frozen, override
 from ..results.grid import resolve as distinct
 from ..results.mirror import shown
+from ..results.spelling import same_words
 from ..runtime.measure.files import of_one_machine
+from ..spec.study_options import TuneOptions
 from ..stats.rare import KEPT, Lengths
-from ..sweep.origin import settled
+from .described import settled_by
 from .goals import wished
 from .outcome import FILE, StudyResult
 from .runtimes import corners, on_runtime
 from .searched import check_placeholders
 from .starts import starts
-from .study import Sampler, Study
+from .study import Study
 from .system_limits import study_for
 
 STALL = "stall_s"
@@ -39,73 +41,13 @@ CURRENT = "current="
 """Begins what a system is set to now, among the settings of a study."""
 
 
-@dataclass(frozen=True)
-class TuneOptions:
-    """How to run a study this time; None takes what the study itself says, or what its folder began with.
-
-    Attributes:
-        settings: ``key=value`` of its settings; ``current=...`` is what ``system`` is set to now, and contends.
-        system: for which the study is to answer, in its own keys.
-        want: what counts for the user; see :mod:`bench.tune.goals`.
-        candidates: to try; ``confirm``: fresh seeds to measure the best on.
-        sampler, seed: of the search.
-        jobs: trials at once.
-        address: of a running Ray cluster.
-        out: folder of the study; one that was begun is resumed.
-        live: trials a finalist and default to run live once the study is finished; 0 for none. Of a folder that holds
-            a finished study nothing else is run.
-        dry_run: print what would be done, and run nothing.
-        plain: plain lines even on a terminal.
-        seeds: trials of each candidate in the search, exactly; a worse one is not given up early.
-        publish: write the result to ``results/``: empty for the script's own name, or a label to append to that name.
-        runtime: ``ray`` to search on actors, or ``sim``.
-        notes: sentences for the first screen and the published answer.
-        wait_s: seconds to wait for a cluster's CPUs before processes share cores.
-        across: each is ``NAME=A,B`` for a setting. Every candidate runs under all combinations.
-        floor: whether live results are compared with the floor; False is ``--no-floor``.
-        decide: race the finalists on further fresh seeds, until the answer is decided or equal.
-        budget_s: seconds of the whole sitting after which that race ends; by default 600.
-        script: how ``bench tune`` names the study's script, for the command that an undecided answer prints.
-        began: monotonic time from which the budget and the progress lines count; now, if None.
-        no_decide: do not race, even if the script asks for it.
-        changes: filled in for a study of ``Study.of``: the settings and conditions that were applied, as typed.
-    """
-
-    settings: Sequence[str] = ()
-    candidates: int | None = None
-    confirm: int | None = None
-    sampler: Sampler | None = None
-    seed: int | None = None
-    jobs: int | None = None
-    address: str | None = None
-    out: Path | None = None
-    live: int = 0
-    dry_run: bool = False
-    plain: bool | None = None
-    system: str | None = None
-    want: str | None = None
-    seeds: int | None = None
-    publish: str | None = None
-    runtime: str | None = None
-    notes: Sequence[str] = ()
-    wait_s: float | None = None
-    across: Sequence[str] = ()
-    floor: bool = True
-    decide: bool = False
-    budget_s: float | None = None
-    script: str = ""
-    began: float | None = None
-    no_decide: bool = False
-    changes: Sequence[str] = ()
-
-
 def resolve(study: Study, options: TuneOptions) -> Study:
     """The study with this time's settings and sizes; of a folder that was begun, with those it began with.
 
     Raises:
         UsageError: a value cannot be, or differs from that with which the folder began.
     """
-    study, options = settled(study, options)
+    study, options = settled_by(study, options)
     measured = given(options.settings, _files(study), study.settings)
     options = replace(options, settings=[_whole(text, study) for text in measured.overrides])
     before = begun(study, options)
@@ -262,7 +204,8 @@ def begun(study: Study, options: TuneOptions) -> StudyResult | None:
         raise UsageError(f"{_place(options)} holds the study {before.name}: give another folder with --out")
     # Up to release 0.4.0, the command named a Family object, where it now names its file.
     began = hide_in_line(before.command)
-    if study.command not in (began, shlex.join(map(families.typed, shlex.split(began)))):
+    by_file = shlex.join(map(families.typed, shlex.split(began)))
+    if not same_words(study.command, began) and not same_words(study.command, by_file):
         why = why_another(began, study.command)
         raise UsageError(f"{_place(options)} began as bench tune {began}: give another folder with --out{why}")
     return before

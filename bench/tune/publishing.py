@@ -14,7 +14,7 @@ import msgspec
 from ..atomic import write_file
 from ..errors import UsageError
 from ..report.pages.publication import write_benchmark, write_plots, write_texts
-from ..results.result import Options
+from ..spec.sweep_options import Options
 from ..sweep.digests import script_digest
 from ..sweep.published import Published, servers_of, write_basis
 from ..sweep.publishing import Target, named_target, replacing

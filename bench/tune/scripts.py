@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from pathlib import Path
 
 from ..errors import UsageError
-from ..sweep.origin import titled
-from ..sweep.preparing import script_name
-from ..sweep.scripts import Script, module_of
+from ..spec.layers import Named, protocols_from
+from ..spec.trial_options import TrialOptions
+from ..sweep.scripts import Script, module_of, script_of
 from ..sweep.scripts import discover as discover_scripts
-from ..sweep.scripts import find as find_script
-from .api import TuneOptions, execute
+from .command import titled
 from .study import Study
 
 
@@ -29,15 +29,25 @@ def load(path: Path) -> Study:
     study = getattr(module, "study", None)
     if not isinstance(study, Study):
         raise UsageError(f"the script {path} declares no study: assign a bench.tune.Study to the name study")
-    study.validate()
+    if study.spec is None:  # the others are checked when the command line has been applied
+        study.validate()
     return titled(study, module)
 
 
-def cli_run(name: str | Path, options: TuneOptions) -> int:
-    """What ``bench tune STUDY key=value ...`` does; returns the exit code.
+def study_named(names: Sequence[Study | Named], options: TrialOptions) -> tuple[Study, Path | None]:
+    """The study that a command or a call names, and its script if it has one. ``options`` are those beside the names.
 
     Raises:
-        UsageError: no such script, it cannot be loaded, or an option cannot be.
+        UsageError: a name is neither that of a study nor that of a protocol, or a study is not alone.
     """
-    path = find_script(name, "study")
-    return execute(load(path), options, script_name(path), path)
+    if not names:
+        raise UsageError("name a study or a protocol, as in: bench tune raft nodes=3,5")
+    first, path = names[0], None
+    if isinstance(first, str | Path):
+        path = script_of(first, "study", others=names[1:], given=options.named())
+    study = first if path is None else load(path)
+    if not isinstance(study, Study):
+        return Study.of(protocols_from(names)), None
+    for other in names[1:]:
+        raise UsageError(f"{str(other)!r} is malformed: write NAME=VALUE after a study, as in nodes=5")
+    return study, path

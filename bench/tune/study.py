@@ -6,7 +6,7 @@ import inspect
 import math
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any, Literal, get_args
+from typing import TYPE_CHECKING, Any, get_args
 
 from .. import limits
 from ..bundle.functions import name_of
@@ -15,6 +15,11 @@ from ..execution.worker import ENTRY, THEN
 from ..results.figure import Figure
 from ..results.figure import figure_of as figure_of
 from ..results.grid import axis_title, show
+from ..spec.axes import Axis, axes_from
+from ..spec.keywords import check_axes, separated, title
+from ..spec.layers import Spec, protocols_from
+from ..spec.study_options import Sampler as Sampler
+from ..spec.study_options import TuneOptions
 from ..trial import Result, Trial
 from ..units import nanoseconds
 from .declarations import Choice as Choice
@@ -36,11 +41,8 @@ if TYPE_CHECKING:
     from ..durations import FromFile
     from ..stats.rare import Lengths
     from ..summary.goals import Bound
-    from ..sweep.origin import Origin
     from ..trial.record import RunRecord
     from .system_limits import Accepts
-
-Sampler = Literal["tpe", "nsga2", "random", "fit"]
 
 YOURS = "what you have"
 """Name of the default that stands for the present setting. Studies store it; readers see :func:`shown_name`."""
@@ -115,7 +117,7 @@ class Study:
         command: the arguments that built a study without a script. Its ``--want`` may name any column of a sweep.
         bounded: the columns that the bounds of such a ``--want`` name.
         across: the conditions under which every candidate runs. Each is a value for some of the settings, by name.
-        origin: filled in by :meth:`of`.
+        spec: what :meth:`of` was given. The ranges, the trials and the sizes then follow from it when the study runs.
         placeholders: the parameters that vary a fault. Each must be an objective, and is withstood, not chosen.
     """
 
@@ -160,7 +162,7 @@ class Study:
     command: str = ""
     bounded: Sequence[str] = ()
     across: Sequence[Point] = ()
-    origin: Origin | None = field(default=None, repr=False, compare=False)
+    spec: Spec[TuneOptions] | None = field(default=None, repr=False, compare=False)
     placeholders: Sequence[str] = ()
 
     @staticmethod
@@ -190,10 +192,12 @@ class Study:
         Raises:
             UsageError: an argument is invalid.
         """
-        from ..python.scripts import study_of
-
-        own = {"across": across, "note": note, "name": name, "question": question}
-        return study_of(protocols, values, own, options)
+        trials, running = separated(options | {"note": note}, TuneOptions, ("across", "note", "name", "question"))
+        axes, conditions = axes_from("values", values, Axis.searched), axes_from("across", across)
+        check_axes("values", axes)
+        check_axes("across", conditions)
+        spec = Spec(running, protocols_from(protocols), trials, axes, conditions)
+        return Study(**title(name, question), parameters={}, objectives=(), spec=spec)
 
     @property
     def runs(self) -> str:

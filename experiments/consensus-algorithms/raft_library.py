@@ -13,10 +13,11 @@ from typing import Any
 import numpy as np
 
 import bench
-from bench.cli.programs import ALIKE, alike
 from bench.history import OK
 from bench.results.answer import shown
 from bench.results.grid import listed
+from bench.spec.alike import SAME_CLIENTS as ALIKE
+from bench.spec.alike import with_same_load as alike
 from bench.sweep import Conclusion, Sweep, SweepResult, side_by_side
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.side_by_side import Plotted

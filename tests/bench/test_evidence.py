@@ -7,7 +7,7 @@ from functools import cache
 import msgspec
 
 from bench.checkers.verdict import Verdict
-from bench.cli.violation import drawn
+from bench.single.violation import drawn
 from bench.faults.spec import Crash
 from bench.hunt.shrink.oracle import run_against
 from bench.report.drawings.evidence import columns, violation_svg

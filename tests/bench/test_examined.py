@@ -18,7 +18,7 @@ from bench.checkers.options import Options
 from bench.checkers.table import Model
 from bench.checkers.verdict import Verdict
 from bench.cli import main
-from bench.cli.summary import console, print_summary
+from bench.single.summary import console, print_summary
 from bench.history.operations import Operation
 from bench.trial import Result
 

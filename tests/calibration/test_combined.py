@@ -10,7 +10,7 @@ from click.testing import CliRunner
 
 import bench
 from bench.cli import main
-from bench.cli.summary import verdict_line
+from bench.single.summary import verdict_line
 from bench.metrics.catalog import FELL_BEHIND
 from bench.metrics.sustained import why_not_sustained
 from bench.report.pages.first_screen import opening

@@ -20,8 +20,9 @@ from ...execution.parallel_live import WAITING
 from ...platforms import usable_cores
 from ...results.answer import shown
 from ...results.grid import Cell, Point, expand, resolve
-from ...results.result import Options, SweepResult
+from ...results.result import SweepResult
 from ...results.store import Description
+from ...spec.sweep_options import Options
 from ...subject import subject_of
 from ...sweep import Sweep
 from ...sweep.computed import trial_of

@@ -154,9 +154,9 @@ def command(
     from ...checkers.recorded import AUTO
     from ...checkers.registry import model_named
     from ...errors import UsageError
+    from ...rechecking.histories import Request, check
     from ...results.files import check_writable
     from . import output
-    from .histories import Request, check
 
     if budget <= 0:
         raise UsageError(f"--budget {budget:g} is out of range: seconds, above 0")

@@ -19,11 +19,11 @@ from ...checkers.table import model_named
 from ...checkers.verdict import DID_NOT_APPLY, Verdict, inapplicable, not_applicable
 from ...errors import EXIT_USAGE, EXIT_VIOLATION, UsageError, worst_exit
 from ...history.readers import Recorded, read
+from ...rechecking.histories import Outcome, Request, check
+from ...rechecking.runs import Rechecked
 from ...results import single_runs
 from ...trial.promises import caveat
 from ...units import plural
-from .histories import Outcome, Request, check
-from .runs import Rechecked
 
 
 def draw(page: Path, outcome: Outcome, budget_s: float) -> None:

@@ -13,7 +13,7 @@ from bench.checkers import Verdict
 from bench.checkers.convergent import sets
 from bench.checkers.harm import Harm
 from bench.checkers.object.jepsen import check_set_full
-from bench.cli.summary import verdict_line
+from bench.single.summary import verdict_line
 from bench.errors import EXIT_UNKNOWN, EXIT_VIOLATION
 from bench.faults.spec import FaultRecord
 from bench.history.operations import Operation

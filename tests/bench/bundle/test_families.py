@@ -14,7 +14,7 @@ import bench
 from bench import cli
 from bench.bundle import families
 from bench.bundle.contents import collect
-from bench.cli.command import command_of
+from bench.spec.command import command_of
 from bench.errors import UsageError
 from bench.hunt.scenario import of_trial
 from bench.subject import declares_family, protocol_of

@@ -13,7 +13,7 @@ from click.testing import CliRunner
 import bench
 from bench import lab
 from bench.cli import main
-from bench.cli.summary import console, print_summary
+from bench.single.summary import console, print_summary
 from bench.errors import UsageError
 from bench.hunt.blame import needed_faults
 from bench.hunt.playing import glance_of

@@ -12,7 +12,7 @@ from click.testing import CliRunner
 import bench
 from bench.cli import main
 from bench.cli.axes import Subject
-from bench.cli.command import command_of
+from bench.spec.command import command_of
 from bench.cli.protocol_study import study_of
 from bench.cli.variants import variants_of
 from bench.errors import UsageError

@@ -15,7 +15,7 @@ from click.testing import CliRunner
 import bench
 from bench import hidden
 from bench.cli import main
-from bench.cli.command import command_of
+from bench.spec.command import command_of
 from bench.errors import UsageError
 from bench.provenance import provenance
 from bench.results.store import Description

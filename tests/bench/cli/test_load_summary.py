@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from bench.cli.summary import _rows
+from bench.single.summary import _rows
 from bench.faults.spec import FaultRecord
 from bench.report.sentences.conclusions import answer
 from bench.summary import summarize

@@ -18,7 +18,7 @@ from bench.bundle import programs
 from bench.cli import maelstrom, main
 from bench.cli.axes import Subject
 from bench.cli.build import RunOptions, build_trial
-from bench.cli.command import command_of, same_trial
+from bench.spec.command import command_of, same_trial
 from bench.cli.run_several import trials
 from bench.errors import UsageError
 from bench.execution.worker import ENTRY, bundle_of

@@ -13,7 +13,7 @@ import numpy as np
 import pytest
 
 from bench.cli import VERBS, listing, main
-from bench.cli.command import same_trial
+from bench.spec.command import same_trial
 from bench.errors import UsageError
 from bench.faults.forms import FORMS, usage
 from bench.history.storage import write_history

@@ -11,7 +11,7 @@ import numpy as np
 import pytest
 
 from bench.cli.build import RunOptions, build_trial
-from bench.cli.command import command_of
+from bench.spec.command import command_of
 from bench.errors import UsageError
 from bench.faults.nemesis import generate
 from bench.faults.notation import format_fault, parse_fault

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 import bench
-from bench.cli.summary import console, print_summary
+from bench.single.summary import console, print_summary
 from bench.faults.spec import FaultRecord
 from bench.history import FAIL, INFO, NEVER
 from bench.history.history import READ, WRITE

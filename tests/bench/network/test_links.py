@@ -9,8 +9,8 @@ import pytest
 
 import bench
 from bench.cli.build import RunOptions, build_trial
-from bench.cli.command import command_of
-from bench.cli.input_notes import input_notes
+from bench.spec.command import command_of
+from bench.spec.input_notes import input_notes
 from bench.errors import UsageError
 from bench.network import Empirical, Network
 from bench.network.chosen import chosen

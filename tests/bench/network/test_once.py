@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 import bench
-from bench.cli.input_notes import input_notes
+from bench.spec.input_notes import input_notes
 from bench.network import once, tables
 from bench.network.measured import read_latency
 

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from bench.cli.input_notes import input_notes
+from bench.spec.input_notes import input_notes
 from bench.errors import UsageError
 from bench.network.measured import read_latency
 from bench.network.pings import disagreement, read_pings

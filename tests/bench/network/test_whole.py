@@ -12,7 +12,7 @@ import pytest
 
 import bench
 from bench.cli.axes import Subject
-from bench.cli.input_notes import input_notes
+from bench.spec.input_notes import input_notes
 from bench.errors import UsageError
 from bench.network.latency import Empirical
 from bench.network.measured import network_of, quantiles, read_latency

@@ -12,7 +12,7 @@ from xml.etree import ElementTree
 import msgspec
 import pytest
 
-from bench.cli.command import command_of
+from bench.spec.command import command_of
 from bench.report import render
 from bench.results.answer import Choice, Comparison, words
 from bench.sweep import RunFolder

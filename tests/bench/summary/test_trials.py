@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from bench import make_trial, run_trial
-from bench.cli.summary import closing_line
+from bench.single.summary import closing_line
 from bench.metrics.longest_outage import longest_outage
 from bench.trial import Result
 

@@ -6,7 +6,7 @@ import msgspec
 import pytest
 
 from bench import make_trial
-from bench.cli.command import command_of
+from bench.spec.command import command_of
 from bench.plugins import protocol_names
 from bench.run import run_trial
 from bench.runtime.phases import last_rest

@@ -8,7 +8,7 @@ import pytest
 
 import bench
 from bench.cli.axes import Subject
-from bench.cli.command import command_of
+from bench.spec.command import command_of
 from bench.errors import UsageError
 from bench.run import run_trial
 from bench.summary.cells import conditions_of, groups_of

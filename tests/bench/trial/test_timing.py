@@ -10,7 +10,7 @@ from typing import Any
 import msgspec
 import pytest
 
-from bench.cli.command import command_of
+from bench.spec.command import command_of
 from bench.hunt.shrink.oracle import run_against
 from bench.python import make_trial
 from bench.run import prepare, run_trial

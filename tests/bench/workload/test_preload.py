@@ -10,7 +10,7 @@ import pytest
 
 import bench
 from bench.assessment.assess import assess
-from bench.cli.command import command_of
+from bench.spec.command import command_of
 from bench.errors import UsageError
 from bench.history import NIL, OK
 from bench.history.history import READ, WRITE

@@ -11,7 +11,7 @@ import pytest
 
 import bench
 from bench.cli.axes import Subject
-from bench.cli.command import command_of
+from bench.spec.command import command_of
 from bench.errors import UsageError
 from bench.history.history import READ
 from bench.summary.metrics import measure

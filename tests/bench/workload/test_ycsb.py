@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 import bench
 from bench.cli.axes import Subject
-from bench.cli.input_notes import input_notes
+from bench.spec.input_notes import input_notes
 from bench.errors import UsageError
 from bench.workload.spec import Workload
 

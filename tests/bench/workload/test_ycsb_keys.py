@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 import bench
-from bench.cli.command import command_of
+from bench.spec.command import command_of
 from bench.errors import UsageError
 from bench.history.history import READ, WRITE
 from bench.report.sentences.setup import operations_text

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from bench.cli.build import RunOptions, build_trial
-from bench.cli.summary import verdict_line
+from bench.single.summary import verdict_line
 from bench.errors import UsageError
 from bench.faults.nemesis import GENERAL
 from bench.faults.notation import parse_fault

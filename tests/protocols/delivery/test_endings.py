@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from bench.cli.summary import verdict_line
+from bench.single.summary import verdict_line
 from bench.network import Constant, Network
 from bench.run import prepare, run_trial
 from bench.runtime.sim.run import Simulation

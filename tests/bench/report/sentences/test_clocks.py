@@ -9,7 +9,7 @@ import msgspec
 import pytest
 from rich.console import Console
 
-from bench.cli.summary import print_summary
+from bench.single.summary import print_summary
 from bench.report import render
 from bench.report.sentences.clocks import clock_table, power_sentence
 from bench.sweep import Row

@@ -9,7 +9,7 @@ from typing import Any
 import msgspec
 from rich.console import Console
 
-from bench.cli.summary import print_summary
+from bench.single.summary import print_summary
 from bench.compare import Side, compare
 from bench.report.pages.first_screen import opening
 from bench.report.render import single

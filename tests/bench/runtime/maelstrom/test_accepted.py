@@ -11,7 +11,7 @@ import pytest
 from bench import provenance
 from bench.cli import maelstrom
 from bench.cli.build import build_trial
-from bench.cli.command import command_of, same_trial
+from bench.spec.command import command_of, same_trial
 from bench.errors import UsageError
 from bench.report.sentences.protocol_metrics import matters
 from bench.run import prepare

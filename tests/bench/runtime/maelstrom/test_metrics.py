@@ -8,7 +8,7 @@ import msgspec
 import pytest
 
 import bench
-from bench.cli.summary import closing_line
+from bench.single.summary import closing_line
 from bench.report.sentences.protocol_metrics import matters
 from bench.runtime.maelstrom.figures import at_the_servers, stable_latencies
 from bench.runtime.maelstrom.metrics import LONGEST, MOST_NAMES, MetricReader, Reported, combined

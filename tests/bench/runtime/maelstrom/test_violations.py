@@ -15,7 +15,7 @@ from bench.assessment.assess import failed
 from bench.checkers.harm import sets
 from bench.checkers.harm.evidence import Evidence
 from bench.checkers.judging import judge
-from bench.cli.violation import print_violation
+from bench.single.violation import print_violation
 from bench.console import Console
 from bench.history.history import NOTHING, OK, Detail, History, HistoryBuilder
 from bench.history.routing import Routing

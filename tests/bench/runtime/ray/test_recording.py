@@ -13,7 +13,7 @@ import pytest
 
 import bench
 from bench.assessment.bias import doubts
-from bench.cli.violation import print_violation
+from bench.single.violation import print_violation
 from bench.console import Console
 from bench.errors import UsageError
 from bench.history import HistoryBuilder

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from bench import make_trial, run_sweep, run_trial
-from bench.cli.summary import closing_line
+from bench.single.summary import closing_line
 from bench.errors import UsageError
 from bench.systems.processes import obstacles
 from bench.systems.registry import description_of

@@ -11,7 +11,7 @@ import msgspec
 import pytest
 
 import bench
-from bench.cli.command import command_of
+from bench.spec.command import command_of
 from bench.errors import UsageError
 from bench.faults.notation import format_fault, parse_fault
 from bench.faults.spec import Crash, Pause

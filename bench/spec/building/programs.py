@@ -1,0 +1,123 @@
+"""``--bin``: the options of a user's program as the parameters and the workload of its trial, and its axes."""
+
+from __future__ import annotations
+
+import re
+import shlex
+from collections.abc import Sequence
+from dataclasses import replace
+from typing import Any
+
+import msgspec
+
+from ...errors import UsageError, unknown_name
+from ...trial import Trial
+from ...trial.durations import round_trip_s
+from ...trial.params import format_value
+from ...trial.programs import PROGRAM
+from ...workload.maelstrom import KINDS, LIN_KV, PREFIX, WORKLOADS, OneObject
+from ...workload.spec import Workload
+from ..scalars import is_number
+from ..trial_options import TrialOptions
+
+PARAMETERS = ("bin", "args", "env", "files")
+"""The options that are parameters of a program."""
+OWN = (*PARAMETERS, "log_mb")
+"""The options that only a program takes."""
+TIMEOUT = "request_timeout_s"
+
+
+def among(names: Sequence[str], options: TrialOptions) -> list[str]:
+    """The names of what is to run, with the program among them if ``--bin`` is given."""
+    return [*names, PROGRAM] if options.bin and PROGRAM not in names else list(names)
+
+
+def parameters(options: TrialOptions) -> list[tuple[str, str]]:
+    """The options that are parameters of a program. A trial stores several values as one line of a shell."""
+    values = ((name, getattr(options, name)) for name in PARAMETERS)
+    return [(name, shlex.join(value) if isinstance(value, tuple) else value) for name, value in values if value]
+
+
+def default_workload(kind: str, nodes: int) -> Workload:
+    """The load of a kind of workload without further options. It has a client at every server."""
+    plain = Workload(clients=max(Workload().clients, nodes))
+    if kind not in KINDS:
+        return plain
+    return msgspec.structs.replace(plain, kind=kind, keys=KINDS[kind].keys, rate=KINDS[kind].rate)
+
+
+def kind_asked(options: TrialOptions) -> str:
+    """The kind of a program's workload."""
+    return options.workload.kind if isinstance(options.workload, Workload) else PREFIX + (options.workload or LIN_KV)
+
+
+def workload_named(name: str) -> Workload:
+    """One of Maelstrom's workloads.
+
+    Raises:
+        UsageError: it has none of that name.
+    """
+    if name not in WORKLOADS:
+        raise unknown_name("workload of a program", name, WORKLOADS)
+    return msgspec.structs.replace(default_workload(PREFIX + name, 1), rate=None)
+
+
+def with_timeout(trial: Trial) -> Trial:
+    """The trial, whose clients of ``lin-kv`` wait as long as those of real etcd unless it says otherwise."""
+    if TIMEOUT in trial.params or trial.workload.kind in KINDS:
+        return trial
+    return msgspec.structs.replace(trial, params={**trial.params, TIMEOUT: timeout_s(trial)})
+
+
+def timeout_s(trial: Trial) -> float:
+    """How long the clients of real etcd would wait for an answer in this trial."""
+    from ...systems.driver.patience import patient
+
+    seconds: float = patient({TIMEOUT: 1.0}, trial.duration / 1e9, round_trip_s(trial)).get(TIMEOUT, 1.0)
+    return max(0.001, round(seconds, 3))
+
+
+def notes(trial: Trial) -> tuple[str, ...]:
+    """What a user should know before this trial."""
+    unread = trial.nodes - trial.workload.clients
+    if isinstance(KINDS.get(trial.workload.kind), OneObject) and unread > 0:
+        return (f"{unread} of the {trial.nodes} servers have no client, so nobody reads what they hold",)
+    return ()
+
+
+# --- axes -----------------------------------------------------------------------------------------------------------
+
+
+def is_axis(name: str) -> bool:
+    """Whether this names an argument or an environment variable of a program."""
+    return name.startswith(("arg.", "env."))
+
+
+def axis_value(name: str, given: Any) -> Any:
+    """One value of such an axis. Text is a number if that is written the same again, so that plots can scale it.
+
+    Raises:
+        UsageError: the name is invalid.
+    """
+    if not re.fullmatch(r"arg\.\w[\w.-]*|env\.[A-Za-z_]\w*", name, re.ASCII):
+        raise UsageError(f"the axis {name} is malformed: write arg.NAME or env.NAME")
+    if not isinstance(given, str):
+        return given if is_number(given) else format_value(given)
+    if re.fullmatch(r"-?\d{1,15}(\.\d+)?", given):
+        number = float(given) if "." in given else int(given)
+        return number if str(number) == given else given
+    return given
+
+
+def with_axis(options: TrialOptions, name: str, value: Any) -> TrialOptions:
+    """The options with this value: as a variable, in place of ``{NAME}`` among the arguments, or as ``--NAME=``."""
+    what, _, key = name.partition(".")
+    if what == "env":
+        return replace(options, env=(*options.env, f"{key}={value}"))
+    try:
+        words, place = shlex.split(options.args or ""), f"{{{key}}}"
+    except ValueError:  # the trial says what is wrong with them
+        return options
+    if any(place in word for word in words):
+        return replace(options, args=shlex.join(word.replace(place, str(value)) for word in words))
+    return replace(options, args=shlex.join([*words, f"--{key}={value}"]))

@@ -1,0 +1,45 @@
+"""``--workload FILE`` as the options that it stands for; see :mod:`bench.workload.ycsb`."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Collection
+from pathlib import Path
+
+from ... import plugins
+from ...errors import UsageError
+from ...workload import ycsb
+from ...workload.loads import other_mixes
+from ...workload.maelstrom import WORKLOADS
+from ...workload.presets import PRESETS
+from ..trial_options import TrialOptions, flag
+
+
+def names_file(workload: object) -> bool:
+    """Whether ``--workload`` names a file. The name of a workload wins over a file of that name."""
+    if not isinstance(workload, str) or workload in PRESETS or workload in WORKLOADS:
+        return False
+    looks_like_one = os.path.exists(workload) or os.sep in workload or workload.endswith(".properties")
+    return looks_like_one and workload not in other_mixes() and workload not in plugins.names("workloads")
+
+
+def expanded(options: TrialOptions) -> TrialOptions:
+    """The options, with those that a workload file stands for in its place.
+
+    Raises:
+        UsageError: the file is invalid, or another option chooses the operations too.
+    """
+    if not names_file(options.workload):
+        return options
+    given = options.given()
+    for name in given.keys() & {"mix", "write_share"}:
+        raise UsageError(f"give --workload or {flag(name)}, not both")
+    translated = ycsb.translate(Path(str(options.workload)), given, options.key_draw)
+    return options.without(["workload"]).over(TrialOptions.read(translated.options))
+
+
+def workload_notes(workload: str, given: Collection[str], key_draw: str | None = None) -> tuple[str, ...]:
+    """What a workload file stands for, or how a preset differs from YCSB; ``given``: the options that are set."""
+    if names_file(workload):
+        return ycsb.translate(Path(workload), given, key_draw).notes
+    return tuple(filter(None, [ycsb.preset_note(workload, given)]))

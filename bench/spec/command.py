@@ -1,0 +1,167 @@
+"""From a trial back to the options and the command that run it."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Mapping
+from operator import attrgetter
+from typing import Any
+
+import msgspec
+
+from ..bundle import families
+from ..faults.repeats import format_faults
+from ..faults.spec import Nemesis
+from ..network.latency import Constant
+from ..network.measured import file_of
+from ..network.placement import in_turn, region_runs
+from ..network.presets import NETWORKS
+from ..subject import subject_of
+from ..trial import Trial
+from ..trial.timing import timing_of
+from ..trial.torture import torture
+from ..workload.loads import REGISTER, other_mixes
+from ..workload.maelstrom import PREFIX
+from ..workload.spec import SKEWED, YCSB, Workload
+from .building import programs
+from .building.network import MEASURED
+from .structures import Places
+from .trial_options import TrialOptions
+
+ALWAYS = ("runtime", "duration", "seed")
+"""The options that a command names even at their defaults."""
+
+
+def same_trial(one: Trial, other: Trial) -> bool:
+    """Whether both are the same run; a trial read from a file has lists where the original had tuples."""
+    return msgspec.json.encode(one, order="deterministic") == msgspec.json.encode(other, order="deterministic")
+
+
+def param_options(params: Mapping[str, Any]) -> str:
+    """Parameters as they are typed."""
+    return shlex.join(TrialOptions(param=tuple(params.items())).words())
+
+
+def command_of(trial: Trial, typed: TrialOptions | None = None, address: str | None = None) -> str:
+    """The ``bench run`` command that runs this trial again, on the cluster at ``address`` if it ran on one.
+
+    Flags do not reach everything (service times; regions and measured latencies, unless ``typed``, the options that
+    the trial was made from, name their files): such a trial is run again by ``bench replay``, and the command here is
+    only close to it.
+    """
+    protocol = families.typed(trial.protocol)
+    for extremes in (None, ()) if trial.runtime == "sim" else ():
+        if same_trial(trial, torture(trial.protocol, trial.seed, trial.mutant, extremes=extremes)):
+            drawn = TrialOptions(torture=True, extremes=extremes).words()
+            given = TrialOptions(mutant=trial.mutant, seed=trial.seed).words()
+            return shlex.join(("bench", "run", protocol, *drawn, *given))
+    named = () if subject_of(trial.protocol).takes_bin else (protocol,)
+    # Never with --allow-remote, which is for the user to say each time.
+    server = () if trial.existing is None else ("--connect", trial.existing.url)
+    if address is None and trial.distance:  # A stored trial does not name its cluster, but this one needs it.
+        address = "auto"
+    cluster = ("--address", address) if address is not None and trial.runtime == "ray" else ()
+    return shlex.join(("bench", "run", *named, *server, *options_of(trial, typed).words(), *cluster))
+
+
+def options_of(trial: Trial, typed: TrialOptions | None = None) -> TrialOptions:
+    """The options in which a trial differs from its defaults; see :func:`command_of`."""
+    usual = Trial(protocol=trial.protocol)
+    if subject_of(trial.protocol).takes_bin:
+        usual = msgspec.structs.replace(usual, workload=programs.default_workload(trial.workload.kind, trial.nodes))
+    values: dict[str, Any] = {}
+    for name, each in TrialOptions.declared().items():
+        if each.into and each.only in ("", trial.runtime):  # the other runtime's options would be refused
+            value = attrgetter(each.into)(trial)
+            if name in ALWAYS or value != attrgetter(each.into)(usual):
+                values[name] = value
+    values |= _load(trial, usual) | _network(trial, typed or TrialOptions()) | _faults(trial) | _parameters(trial)
+    if trial.existing is not None:
+        values["nodes"] = None
+    if not trial.derives_liveness:
+        values["liveness"] = trial.liveness
+    elif "liveness" in values:  # a torture trial's own default, which no option sets
+        values["liveness"] = timing_of(trial, subject_of(trial.protocol, trial.mutant).family).liveness
+    return TrialOptions(**values)
+
+
+def _load(trial: Trial, usual: Trial) -> dict[str, Any]:
+    workload = trial.workload
+    values: dict[str, Any] = {
+        "rate": workload.rate,
+        "conflict_share": workload.conflicts,
+        "key_draw": YCSB if workload.draws_as_ycsb else None,
+        "insert_share": workload.inserts or None,
+        "preload": workload.preloaded or None,
+    }
+    if workload.rate is None:
+        values["arrival"] = None
+        if trial.existing is not None or usual.workload.rate is not None:  # those have an open loop by default
+            values["threads"] = workload.threads
+    if workload.conflicts is not None:
+        values["keys"] = None
+    if workload.distribution not in SKEWED:
+        values["skew"] = None
+    return values | _operations(workload)
+
+
+def _operations(workload: Workload) -> dict[str, Any]:
+    """What the load asks for: a named mix, or the shares."""
+    if workload.kind.startswith(PREFIX):
+        return {"workload": workload.kind.removeprefix(PREFIX)}
+    if workload.kind not in ("", REGISTER):
+        for name, (kind, mix) in other_mixes().items():
+            if kind.name == workload.kind and workload.functions in ((), mix):
+                return {"workload": name}
+    mix = workload.functions or workload.mix
+    if mix == Workload().mix:
+        return {"workload": REGISTER if workload.kind else None}
+    return {"mix": mix}
+
+
+def _network(trial: Trial, typed: TrialOptions) -> dict[str, Any]:
+    network, files = trial.network, _files(typed)
+    values: dict[str, Any] = {"client_latency": files.get("client_latency", network.client_latency)}
+    shape = (network.latency, in_turn(network).regions)
+    if named := [name for name, each in NETWORKS.items() if (each.latency, each.regions) == shape]:
+        values["network"] = named[0]
+    elif network.regions is not None and "latency" in files:  # a log of several links
+        values["latency"] = files["latency"]
+    elif network.regions is not None:
+        values["network"] = files.get("network", f"regions({', '.join(network.regions.names)})")
+    elif network.latency != Constant(0):
+        values["latency"] = files.get("latency", network.latency)
+    if files:
+        values["trace_order"] = typed.trace_order
+        if typed.loss is not None:  # also 0, or the measured one would count
+            values["loss"] = network.loss
+    servers, clients = region_runs(network, trial.nodes, trial.workload.clients)
+    default = region_runs(in_turn(network), trial.nodes, trial.workload.clients)
+    if servers != default[0]:
+        values["server_regions"] = Places(servers)
+    if (servers, clients) != default:
+        values["client_regions"] = Places(clients)
+    return values
+
+
+def _files(typed: TrialOptions) -> dict[str, str]:
+    """The options that name files of measurements."""
+    texts = {name: value for name in MEASURED if isinstance(value := getattr(typed, name), str) and file_of(value)}
+    return {name: text for name, text in texts.items() if name != "network" or text.partition(":")[0] not in NETWORKS}
+
+
+def _faults(trial: Trial) -> dict[str, Any]:
+    values: dict[str, Any] = {"fault": tuple(format_faults(trial.faults, trial.duration))}
+    if trial.nemesis is None:
+        return values | {"nemesis": False if trial.mutant is not None and not trial.faults else None}
+    times = [name for name in ("interval", "length") if getattr(trial.nemesis, name) != getattr(Nemesis(), name)]
+    return values | {"nemesis": trial.nemesis} | {f"nemesis_{name}": getattr(trial.nemesis, name) for name in times}
+
+
+def _parameters(trial: Trial) -> dict[str, Any]:
+    own = programs.PARAMETERS if subject_of(trial.protocol).takes_bin else ()
+    values: dict[str, Any] = {"param": tuple(each for each in trial.params.items() if each[0] not in own)}
+    for name in (each for each in own if each in trial.params):
+        repeated = TrialOptions.declared()[name].repeated
+        values[name] = tuple(shlex.split(trial.params[name])) if repeated else trial.params[name]
+    return values

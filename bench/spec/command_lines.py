@@ -1,0 +1,114 @@
+"""The command lines of a sweep and of a study, after the name of what is run.
+
+``bench sweep FILE``, ``python FILE`` and the check of a published result all read them here, and likewise for a study.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, Any
+
+import click
+
+from ..errors import UsageError
+from ..exits import sentence_of
+from ..options import SectionedOption, joined_values
+from .flags import parameters, taken
+from .running import WHAT
+from .study_options import TuneOptions
+from .sweep_options import Options
+from .trial_options import TrialOptions, of_cells
+
+if TYPE_CHECKING:
+    from .layers import Spec
+
+
+def sweep_parameters() -> list[click.Option]:
+    """The flags of a sweep."""
+    variant = SectionedOption(
+        ["--variant"],
+        section=WHAT,
+        multiple=True,
+        metavar='"LABEL: PROTOCOL NAME=VALUE..."',
+        help="A protocol with its own settings, compared under this label; repeatable.",
+    )
+    return [variant, *parameters(Options), *parameters(TrialOptions, of_cells())]
+
+
+def sweep_spec(found: dict[str, Any], axes: Sequence[str]) -> Spec[Options]:
+    """What click found for :func:`sweep_parameters`, with the words ``NAME=VALUES``.
+
+    Raises:
+        UsageError: a value is invalid.
+    """
+    from .axes import typed_axes
+    from .layers import Spec
+    from .variants import Variant
+
+    return Spec(
+        running=taken(Options, found),
+        options=taken(TrialOptions, found, of_cells()),
+        axes=typed_axes(joined_values(axes)),
+        variants=tuple(map(Variant.parse, found["variant"])),
+    )
+
+
+def study_parameters() -> list[click.Option]:
+    """The flags of a study."""
+    across = SectionedOption(
+        ["--across"],
+        section=WHAT,
+        multiple=True,
+        metavar="NAME=A,B",
+        help="Try every candidate under each of these values; the worst case decides. Repeatable.  [default: none]",
+    )
+    return [*parameters(TuneOptions), across, *parameters(TrialOptions, of_cells())]
+
+
+def study_spec(found: dict[str, Any], values: Sequence[str]) -> Spec[TuneOptions]:
+    """What click found for :func:`study_parameters`, with the words ``NAME=VALUES``.
+
+    Raises:
+        UsageError: a value is invalid.
+    """
+    from .axes import typed_axes
+    from .layers import Spec
+
+    return Spec(
+        running=taken(TuneOptions, found),
+        options=taken(TrialOptions, found, of_cells()),
+        axes=typed_axes(joined_values(values)),
+        across=typed_axes(found["across"]),
+    )
+
+
+def parsed(flags: Sequence[click.Option], words: Sequence[str]) -> tuple[dict[str, Any], Sequence[str]]:
+    """What click finds for these flags in the words of a command line, and the words that belong to no flag.
+
+    Raises:
+        UsageError: a flag does not exist, or lacks its value.
+    """
+    command = click.Command("", params=[click.Argument(["words"], nargs=-1), *flags], add_help_option=False)
+    try:
+        found = dict(command.make_context("", list(words)).params)
+    except click.ClickException as error:
+        raise UsageError(f"{sentence_of(error)} (see --help)") from None
+    return found, found.pop("words")
+
+
+def parse_sweep(words: Sequence[str]) -> Spec[Options]:
+    """The layer of a sweep's command line.
+
+    Raises:
+        UsageError: it is malformed.
+    """
+    return sweep_spec(*parsed(sweep_parameters(), words))
+
+
+def parse_study(words: Sequence[str]) -> Spec[TuneOptions]:
+    """The layer of a study's command line.
+
+    Raises:
+        UsageError: it is malformed.
+    """
+    return study_spec(*parsed(study_parameters(), words))

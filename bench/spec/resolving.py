@@ -1,0 +1,65 @@
+"""The one way from what a user gave to a trial, for runs, sweeps, studies, Python, scripts and the fixture."""
+
+from __future__ import annotations
+
+import msgspec
+
+from ..faults.tour import Tour
+from ..results.grid import Point
+from ..subject import subject_of
+from ..trial import Trial
+from ..trial.params import check_units
+from . import applying
+from .alike import alike, beside_a_program, with_our_workload
+from .axes import PROTOCOL
+from .building import programs
+from .building.tour import toured
+from .building.trial import build, drawn
+from .building.workload_file import expanded
+from .defaults import nodes_of, with_defaults
+from .experiment import Experiment, Purpose
+from .trial_options import TrialOptions
+
+
+def trial_at(experiment: Experiment, point: Point) -> Trial:
+    """The trial of the cell with these labels, checked as far as it can be without running it.
+
+    Raises:
+        UsageError: with one sentence for the first option that is wrong.
+    """
+    given = experiment.cell(point)
+    subject, beside = subject_of(given.protocol, given.mutant), beside_a_program(experiment)
+    cell = given.without(programs.OWN) if beside and not subject.takes_bin else given
+    if subject.real and experiment.purpose != "describe":
+        applying.check_system(cell, subject)
+    applying.check_program(cell, subject)
+    family = subject.family
+    for name, value in (each for each in cell.param if each in experiment.options.param):  # axes have been checked
+        check_units(family, name, value)
+    tour: Tour | None = None
+    if cell.torture and subject.real:
+        cell, tour = toured(cell, subject, nodes_of(cell, experiment))
+    cell = with_defaults(cell if cell.torture else expanded(cell), experiment)
+    if cell.torture:
+        return alike(drawn(cell, subject), given, experiment)
+    applying.check_runtime(cell)
+    trial = build(with_our_workload(cell, subject) if beside else cell, subject)
+    return alike(trial if tour is None else msgspec.structs.replace(trial, tour=tour), given, experiment)
+
+
+def trials_of(experiment: Experiment) -> list[Trial]:
+    """The trial of each protocol of a run.
+
+    Raises:
+        UsageError: one of them cannot be given these options.
+    """
+    return [trial_at(experiment, {PROTOCOL: name}) for name in experiment.protocols]
+
+
+def trial_of(options: TrialOptions, purpose: Purpose = "run") -> Trial:
+    """The trial of a single run of ``options.protocol``.
+
+    Raises:
+        UsageError: with one sentence for the first option that is wrong.
+    """
+    return trial_at(Experiment.single([options.protocol], options, purpose), {})

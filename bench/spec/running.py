@@ -1,0 +1,60 @@
+"""The options of how to run that a sweep and a study have in common."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+from .. import waiting
+from .declaration import Layer, option
+from .scalars import Flag, Seconds, Text, Whole
+from .structures import Folder
+
+WHAT, SIZE, SEARCH, WHERE, OUTPUT = "What", "Size", "Search", "Where", "Output"
+
+
+@dataclass(frozen=True, kw_only=True)
+class Running(Layer):
+    """How to run a sweep or a study this time. An option that is unset takes what the script says.
+
+    Attributes:
+        began: monotonic time from which the budget and the progress lines count; now, if None.
+        script: how a command names the script; empty without one.
+        changes: for a script of ``Sweep.of`` or ``Study.of``, the words by which a command line changed its trials.
+            Printed commands repeat them.
+    """
+
+    began: float | None = None
+    script: str = ""
+    changes: Sequence[str] = ()
+
+    # fmt: off
+    no_decide: bool = option(SIZE, Flag(), "Do not race, although the script asks for it.", unset=False, one_run=True)
+    jobs: int | None = option(
+        WHERE, Whole(least=1), "Trials that run in parallel.",
+        default="as many as there are CPUs for", resumes=True,
+    )
+    address: str | None = option(
+        WHERE, Text(),
+        "Address of a running Ray cluster, or auto. In Ray's dashboard, an actor is named after its sweep and its "
+        "node, or is a spare that may replace any node. Its running task names the current trial, as in "
+        "'raft seed 3: n2'.",
+        default="this machine alone", metavar="HOST:PORT", resumes=True,
+    )
+    wait_s: float | None = option(WHERE, Seconds(), waiting.HELP, resumes=True)
+    floor: bool = option(WHERE, Flag(), waiting.NO_FLOOR_HELP, unset=True, off=True, resumes=True)
+    out: Path | None = option(
+        WHERE, Folder(), "Output folder or URI. If it holds trials, they are resumed.",
+        default="a new one in runs/", one_run=True,
+    )
+    dry_run: bool = option(
+        OUTPUT, Flag(), "Print what would run and an estimate of its time; store nothing.",
+        unset=False, one_run=True,
+    )
+    plain: bool | None = option(OUTPUT, Flag(), "Print plain lines instead of a live display.", one_run=True)
+    # fmt: on
+
+    def resuming(self) -> list[str]:
+        """The words of the options that the command which resumes this run has to repeat."""
+        return self.words([name for name, each in self.declared().items() if each.resumes])

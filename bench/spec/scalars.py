@@ -1,0 +1,252 @@
+"""The types of options that hold a number, a flag or a name. Each reads text, a value of Python, or one of numpy."""
+
+from __future__ import annotations
+
+import math
+import os
+import re
+from abc import ABC, abstractmethod
+from collections.abc import Iterable
+from dataclasses import dataclass
+from datetime import timedelta
+from decimal import Decimal
+from fractions import Fraction
+from typing import Any, ClassVar
+
+from ..errors import UsageError, unknown_name
+from ..units import NS_PER, check_seconds, exact_duration, nanoseconds, parse_duration, parse_share, parse_size, seconds
+
+
+def plain(given: Any) -> Any:
+    """The value of Python that one of numpy or pandas stands for. An array becomes a list."""
+    if type(given).__name__ == "timedelta64":
+        return given.astype("timedelta64[us]").item()
+    if isinstance(given, Decimal | Fraction):
+        return float(given)
+    return given.tolist() if hasattr(given, "tolist") else given
+
+
+def is_number(value: Any) -> bool:
+    """Whether a value is an integer or a float. ``True`` is neither."""
+    return isinstance(value, int | float) and not isinstance(value, bool)
+
+
+def invalid(name: str, given: Any, expected: str) -> UsageError:
+    """The error for a value of another type. ``name`` is the option's flag or keyword, whichever the user wrote."""
+    return UsageError(f"{_said(name, given)} is invalid: give {expected}")
+
+
+def _said(name: str, given: Any) -> str:
+    return f"{name}{' ' if name.startswith('-') else '='}{given!r}"
+
+
+class Type(ABC):
+    """How the values of an option are read and written.
+
+    Attributes:
+        metavar: stands for a value in the help.
+        unit: of a bare number.
+        labels_itself: whether a value is also what an axis stores. Otherwise an axis stores text.
+    """
+
+    metavar: ClassVar[str] = "TEXT"
+    unit: ClassVar[str] = ""
+    labels_itself: ClassVar[bool] = False
+
+    @abstractmethod
+    def read(self, given: Any, name: str) -> Any:
+        """Return the value that the user means. ``given`` has passed through :func:`plain`.
+
+        Raises:
+            UsageError: it is no value of this type. The message calls the option ``name``.
+        """
+
+    def show(self, value: Any) -> str:
+        """Return a value as it is typed on a command line."""
+        return repr(value).removesuffix(".0") if isinstance(value, float) else str(value)
+
+
+@dataclass(frozen=True)
+class Number(Type):
+    """A finite number. Unless ``least`` is given, the code that uses it checks its range."""
+
+    least: float | None = None
+
+    metavar = "NUMBER"
+    labels_itself = True
+    expected: ClassVar[str] = "a number"
+
+    def read(self, given: Any, name: str) -> Any:
+        """See :meth:`Type.read`."""
+        try:
+            number = self._parsed(given, name) if isinstance(given, str) else given
+            value = self._converted(number) if is_number(number) else None
+        except (ValueError, OverflowError):
+            value = None
+        if value is None:
+            raise invalid(name, given, self.expected)
+        if self.least is not None and value < self.least:
+            raise UsageError(f"{name} {self.show(value)} is out of range: at least {self.least:g}")
+        return value
+
+    def _parsed(self, text: str, name: str) -> float:
+        return float(text)
+
+    def _converted(self, number: float) -> float | None:
+        return float(number) if math.isfinite(number) else None
+
+
+class Whole(Number):
+    """An integer. A float without a fraction is one too, as ``numpy.linspace`` returns them."""
+
+    metavar = "INTEGER"
+    expected = "a whole number"
+
+    def _parsed(self, text: str, name: str) -> float:
+        return int(text)
+
+    def _converted(self, number: float) -> float | None:
+        return int(number) if number == int(number) else None
+
+
+class Seconds(Number):
+    """A number of seconds, which is stored as that."""
+
+    metavar = "SECONDS"
+    unit = "s"
+    expected = "a number of seconds"
+
+
+class Megabytes(Number):
+    """A number of megabytes."""
+
+    metavar = "MB"
+    unit = "MB"
+
+
+class Share(Number):
+    """A number or a percentage."""
+
+    metavar = "SHARE"
+    expected = "a number or a percentage"
+
+    def _parsed(self, text: str, name: str) -> float:
+        return parse_share(text)
+
+
+class Size(Whole):
+    """Bytes, with or without a unit."""
+
+    metavar = "SIZE"
+    unit = "bytes"
+    expected = "a whole number of bytes, or a size such as 1KiB"
+
+    def _parsed(self, text: str, name: str) -> float:
+        try:
+            return int(text)
+        except ValueError:
+            return parse_size(text, name)
+
+
+class Bandwidth(Number):
+    """Bytes per second: a number, a size such as ``10MB`` or ``10MB/s``, or bits as in ``100Mbit`` and ``1Gbps``."""
+
+    metavar = "SIZE"
+    unit = "bytes/s"
+    expected = "a number of bytes per second, a size such as 10MB, or bits as in 100Mbit"
+
+    def _parsed(self, text: str, name: str) -> float:
+        text = text.strip()
+        if bits := re.fullmatch(r"([\d.]+\s*(?i:[kmg]i?)?)(?:(?i:bits?(?:/s|/sec)?)|bps|b/s)", text):
+            return parse_size(f"{bits[1]}B", name) / 8
+        if not re.fullmatch(r"[\d.]+\s*[A-Za-z/]+", text):
+            return float(text)
+        try:
+            return parse_size(text.removesuffix("/s"), name)
+        except UsageError as error:
+            raise UsageError(f"{error}, or bits, as in 100Mbit (kbit, Mbit, Gbit)") from None
+
+
+@dataclass(frozen=True)
+class Time(Type):
+    """A length of time, as whole nanoseconds. A bare number is seconds.
+
+    Attributes:
+        typical_s: if given, a bare number that is far larger is refused, because it was probably meant in ms.
+    """
+
+    typical_s: float = 0.0
+
+    metavar = "TIME"
+    unit = "s"
+
+    def read(self, given: Any, name: str) -> int:
+        """See :meth:`Type.read`."""
+        length = given.total_seconds() if isinstance(given, timedelta) else given
+        if isinstance(length, str):
+            check_seconds(name, length, self.typical_s)
+        try:
+            if isinstance(length, str):
+                return parse_duration(length if length.strip()[-1:].isalpha() else f"{length}s", name)
+            if is_number(length) and length >= 0:
+                return nanoseconds(length)
+        except (UsageError, OverflowError):
+            pass
+        allowed = "write seconds or a unit, as in 10 or 500ms (us, ms, s, min, h)"
+        raise UsageError(f"{name} {given!r} is not a duration: {allowed}")
+
+    def show(self, value: int) -> str:
+        """Seconds where they are exact, as people type them."""
+        text = super().show(seconds(value))
+        questioned = self.typical_s and value >= 10 * NS_PER["s"]
+        return exact_duration(value) if "e" in text or questioned or nanoseconds(seconds(value)) != value else text
+
+
+class Flag(Type):
+    """On or off. The command line gives no value, but an axis does."""
+
+    metavar = ""
+    labels_itself = True
+    WORDS: ClassVar[dict[str, bool]] = {
+        **dict.fromkeys(("true", "t", "yes", "y", "on", "1"), True),
+        **dict.fromkeys(("false", "f", "no", "n", "off", "0"), False),
+    }
+
+    def read(self, given: Any, name: str) -> bool:
+        """See :meth:`Type.read`."""
+        value = self.WORDS.get(given.strip().lower()) if isinstance(given, str) else given
+        if not isinstance(value, int) or value not in (0, 1):
+            raise invalid(name, given, "true or false")
+        return bool(value)
+
+    def show(self, value: bool) -> str:
+        """See :meth:`Type.show`."""
+        return "true" if value else "false"
+
+
+class Text(Type):
+    """A name, a sentence or a path."""
+
+    labels_itself = True
+
+    def read(self, given: Any, name: str) -> str:
+        """See :meth:`Type.read`."""
+        if isinstance(given, os.PathLike):
+            return str(given)
+        if not isinstance(given, str):
+            raise invalid(name, given, "text")
+        return given
+
+
+class Choice(Text):
+    """One of some names. ``noun`` is what errors call it."""
+
+    def __init__(self, noun: str, names: Iterable[str]) -> None:
+        self.noun, self.names = noun, tuple(names)
+        self.metavar = "|".join(self.names)  # type: ignore[misc]
+
+    def read(self, given: Any, name: str) -> str:
+        """See :meth:`Type.read`."""
+        if (text := super().read(given, name)) not in self.names:
+            raise unknown_name(self.noun, text, self.names)
+        return text

@@ -1,0 +1,81 @@
+"""The options of a study, beside those of its trials."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from typing import Literal, get_args
+
+from .declaration import Shorthand, option
+from .running import OUTPUT, SEARCH, SIZE, WHAT, WHERE, Running
+from .scalars import Choice, Flag, Seconds, Text, Whole
+from .trial_options import RUNTIMES
+
+Sampler = Literal["tpe", "nsga2", "random", "fit"]
+
+
+@dataclass(frozen=True, kw_only=True)
+class TuneOptions(Running):
+    """How to run a study this time. What is unset is taken from the study, or from how its folder began.
+
+    Attributes:
+        settings: each is ``KEY=VALUE``. A study with its own trial function reads them as values like those of its own
+            settings, and ``current=...`` as what ``system`` is set to now.
+        across: each is ``NAME=A,B``, the values of a condition, which are read likewise.
+    """
+
+    settings: Sequence[str] = ()
+    across: Sequence[str] = ()
+
+    # fmt: off
+    system: str | None = option(
+        WHAT, Text(), "Answer with this system's configuration keys, within its limits.",
+        default="the protocol's own", flag="--for", metavar="SYSTEM", one_run=True,
+    )
+    want: str | None = option(
+        WHAT, Text(), "Constraints, then the objective, as in 'needless_elections <= 1/month, then outage'.",
+        default="the study's compromise", metavar="GOAL",
+    )
+    candidates: int | None = option(SIZE, Whole(), "Candidates to try.", default="the study's")
+    seeds: int | None = option(
+        SIZE, Whole(), "Exact number of trials per candidate.",
+        default="up to the study's; fewer for poor candidates",
+    )
+    confirm: int | None = option(SIZE, Whole(), "Fresh seeds for the best and the defaults.", default="the study's")
+    decide: bool = option(
+        SIZE, Flag(),
+        "Race the finalists: add fresh seeds to those that are not ruled out, until the answer is decided or equal, "
+        "or the budget is spent.",
+        unset=False,
+    )
+    budget_s: float | None = option(
+        SIZE, Seconds(), "Total time after which --decide stops. The search and --confirm always finish.",
+        default="600",
+    )
+    live: int = option(
+        SIZE, Whole(), "Live trials for each of the best and the defaults, at the end.",
+        unset=0, default="0",
+    )
+    sampler: Sampler | None = option(
+        SEARCH, Choice("sampler", get_args(Sampler)), "Search algorithm.",
+        default="the study's; fit for a protocol with one to four ranges, else tpe", metavar="fit|tpe|nsga2|random",
+    )
+    seed: int | None = option(SEARCH, Whole(), "Seed of the search and of its trials.", default="the study's")
+    runtime: str | None = option(
+        WHERE, RUNTIMES, "Search in the simulator or on Ray actors.",
+        default="the study's; ray for a protocol",
+    )
+    publish: str | None = option(
+        OUTPUT, Text(), "Publish a variant as STUDY-LABEL. For a protocol, give SECTION/NAME.",
+        default="none", flag="--publish-as", metavar="LABEL", one_run=True,
+        shorthand=Shorthand("--publish", "", "Write the table and the plots to results/SECTION/STUDY/."),
+    )
+    notes: Sequence[str] = option(
+        OUTPUT, Text(), "Show this on the first screen and in the published answer. Repeatable.",
+        default="none", keyword="note", metavar="SENTENCE", repeated=True, adds=True,
+    )
+    # fmt: on
+
+    def over(self, earlier: TuneOptions) -> TuneOptions:
+        """See :meth:`.declaration.Layer.over`. ``--no-decide`` takes back the earlier layer's race and its budget."""
+        return super().over(earlier.without(("decide", "budget_s") if self.no_decide else ()))

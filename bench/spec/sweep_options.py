@@ -1,0 +1,126 @@
+"""The options of a sweep, beside those of its trials."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Literal
+
+from .. import limits
+from ..options import EXPLAIN_HELP, FULL_TABLE_HELP
+from .declaration import Shorthand, option
+from .running import OUTPUT, SIZE, WHERE, Running
+from .scalars import Flag, Megabytes, Number, Seconds, Text, Whole
+from .structures import SERVICES, StoredRun
+from .trial_options import RUNTIMES
+
+
+@dataclass(frozen=True, kw_only=True)
+class Options(Running):
+    """How to run a sweep this time.
+
+    Attributes:
+        overrides: each is ``AXIS=V1,V2``, and replaces the values of that axis. A script with its own trial function
+            reads them as values like those of its own grid.
+        faults: replace the faults that such a script adds to every trial. They are written as for ``--fault``.
+        resolved: whether what was not given has been filled in from the sweep.
+        seeds_asked, live_asked: ``seeds`` and ``live`` as they were before that.
+        exact: filled in: seeds were asked for and no budget was, so the sweep's own budget limits only live trials.
+        reports: filled in: a report follows the trials.
+    """
+
+    overrides: Sequence[str] = ()
+    faults: Sequence[str] = ()
+    resolved: bool = False
+    seeds_asked: int | None = None
+    live_asked: int | None = None
+    exact: bool = False
+    reports: bool = False
+
+    # fmt: off
+    show: Sequence[str] = option(
+        OUTPUT, Text(), "More columns for the table.",
+        default="none", metavar="METRIC,...", repeated=True, adds=True, resumes=True,
+    )
+    notes: Sequence[str] = option(
+        OUTPUT, Text(), "A sentence for the report's first screen; repeatable.",
+        keyword="note", repeated=True, adds=True, resumes=True,
+    )
+    want: str = option(
+        OUTPUT, Text(),
+        "What to choose a setting by, such as 'p99 <= 50ms, then outage'. Exit code 4 if none meets it.",
+        unset="", default="none", metavar="GOAL", resumes=True,
+    )
+    runtime: Literal["sim", "ray"] | None = option(
+        SIZE, RUNTIMES, "Use only this runtime.",
+        default="ray; both for a script with its own trial function", resumes=True,
+    )
+    seeds: int | None = option(
+        SIZE, Whole(least=0),
+        "Exact number of simulated trials per cell, or of live ones if none is simulated. Each cell gets its first "
+        "seed before any gets its second.",
+        default="the script's; 3 live or 20 simulated", resumes=True,
+    )
+    live: int | None = option(
+        SIZE, Whole(least=0),
+        "Live trials per cell. Every other pass runs backwards, so that a machine that slows down does not penalize "
+        "the last cells.",
+        default="the script's; 3", shorthand=Shorthand("--no-live", 0, "Simulation only."), resumes=True,
+    )
+    precision: float | None = option(
+        SIZE, Number(),
+        "Add seeds until intervals are within +- this share. Each cell is analysed after every 20 seeds, up to 200, "
+        "with intervals that are widened for these interim analyses (Bonferroni).",
+        default="the script's", metavar="SHARE", resumes=True,
+    )
+    decide: bool = option(
+        SIZE, Flag(),
+        "Race the settings: add trials to those that are not ruled out, until the answer is decided or equal, or the "
+        "budget (by default 600 s) is spent. --seeds is then the first round.",
+        unset=False,
+    )
+    cells: int | None = option(
+        SIZE, Whole(), "Run only this many cells, from the first.",
+        default="all", one_run=True, resumes=True,
+    )
+    budget_s: float | None = option(
+        SIZE, Seconds(least=0), "Total time. Without --seeds or --decide, seeds are added until it is spent.",
+        default="the script's",
+    )
+    service: str | None = option(
+        SIZE, SERVICES, "Simulated service times: fixed, or calibrated from this machine's floor.",
+        default="the script's",
+    )
+    evidence_mb: float | None = option(WHERE, Megabytes(), limits.EVIDENCE_HELP, resumes=True)
+    full_table: bool = option(OUTPUT, Flag(), FULL_TABLE_HELP, unset=False)
+    explain: bool = option(OUTPUT, Flag(), EXPLAIN_HELP, unset=False)
+    baseline: Path | None = option(
+        OUTPUT, StoredRun(), "Compare with an earlier run; exit code 4 for a regression.",
+        one_run=True,
+    )
+    fail_on_harm: bool = option(
+        OUTPUT, Flag(), "Exit with code 4 if a trial did harm, such as a lost write.",
+        unset=False, resumes=True,
+    )
+    force: bool = option(
+        OUTPUT, Flag(), "Compare even if the baseline comes from another machine.",
+        unset=False, one_run=True,
+    )
+    publish: str | None = option(
+        OUTPUT, Text(), "Publish a variant as SWEEP-LABEL. For a protocol, give SECTION/NAME.",
+        default="none", flag="--publish-as", metavar="LABEL", one_run=True,
+        shorthand=Shorthand("--publish", "", "Write the table, plots and provenance to results/SECTION/SWEEP/."),
+    )
+    # fmt: on
+
+    def over(self, earlier: Options) -> Options:
+        """See :meth:`.declaration.Layer.over`. What would contradict this layer's runtime or seeds gives way."""
+        contradicted = {
+            "live": self.runtime == "sim" or (self.runtime == "ray" and self.seeds is not None),
+            "runtime": self.live is not None and bool(self.live) != (earlier.runtime == "ray"),
+            "seeds": self.precision is not None,
+            "precision": self.seeds is not None or self.runtime == "ray",
+            "service": self.runtime == "ray",
+        }
+        return super().over(earlier.without(name for name, gives_way in contradicted.items() if gives_way))

@@ -1,0 +1,365 @@
+"""The options that describe a trial. ``bench run``, sweeps, studies, scripts, Python and the fixture all take them.
+
+To add one, add a field here. If its value goes unchanged into a field of the trial, ``into`` names that field, and
+nothing else is needed. Otherwise the code in :mod:`.building` uses it, and :mod:`.command` reads it back.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any, Literal
+
+from .. import limits
+from .declaration import CONDITION, SETTING, Layer, option
+from .scalars import Bandwidth, Choice, Flag, Megabytes, Number, Seconds, Share, Size, Text, Time, Whole
+from .structures import (
+    GENERAL,
+    Delay,
+    Extremes,
+    Fault,
+    Mix,
+    NamedNetwork,
+    NamedWorkload,
+    Parameter,
+    Places,
+    RandomFaults,
+    Regions,
+    Service,
+    Variable,
+)
+
+if TYPE_CHECKING:
+    from ..faults.spec import AnyFault, Nemesis
+    from ..network.latency import Latency
+    from ..network.spec import Network
+    from ..trial import ServiceTimes
+    from ..workload.spec import Workload
+
+TRIAL, LOAD, NETWORK, FAULTS, OUTPUT = "Trial", "Load", "Network", "Faults", "Output"
+PROGRAM, CLUSTER = "Your own program", "Cluster"
+RUNTIMES = Choice("runtime", ("sim", "ray"))
+
+
+@dataclass(frozen=True, kw_only=True)
+class TrialOptions(Layer):
+    """What the user said about a trial. A field is None, or an empty tuple, where the user said nothing.
+
+    Times are nanoseconds. ``protocol`` is the name of the subject, once the options are those of one cell.
+    """
+
+    protocol: str = ""
+
+    # fmt: off
+    runtime: Literal["sim", "ray"] | None = option(
+        TRIAL, RUNTIMES, "Simulator (sim) or real processes (ray). Real systems and --bin are never simulated.",
+        default="sim", into="runtime", torture=True, one_run=True,
+    )
+    nodes: int | None = option(
+        TRIAL, Whole(), "Number of servers.",
+        default="3; a real system has its own", axis=SETTING, into="nodes", torture=True,
+    )
+    duration: int | None = option(
+        TRIAL, Time(), "Length of the load.",
+        default="1s in the simulator, or 5s with faults; 10s on actors; 5s or more for a real system; 2s or more in "
+        "bench tune",
+        axis=CONDITION, into="duration", torture=True,
+    )
+    warmup: int | None = option(
+        TRIAL, Time(), "Initial part of the load that is checked but not measured. An outage in it still counts.",
+        default="0", axis=CONDITION, into="warmup",
+    )
+    liveness: int | None = option(
+        TRIAL, Time(), "Time allowed for recovery after all faults are healed.",
+        default="10, or as needed", into="liveness",
+    )
+    param: tuple[tuple[str, Any], ...] = option(
+        TRIAL, Parameter(), "A parameter of the protocol; repeatable.",
+        repeated=True, adds=True, torture=True,
+    )
+    mutant: str | None = option(
+        TRIAL, Text(),
+        "Run this classic mistake instead of the real protocol. It may set parameters, and turns on the nemesis. To "
+        "compare it with the protocol, give both the printed parameters and the same --nemesis, --duration and --seed.",
+        metavar="NAME", into="mutant", real=False, torture=True,
+    )
+    service: str | ServiceTimes | None = option(
+        TRIAL, Service(), "Service times: fixed, or calibrated from this machine's floor (sim).",
+        default="default", only="sim", real=False, one_run=True,
+    )
+
+    clients: int | None = option(
+        LOAD, Whole(), "Number of clients.",
+        default="8", axis=CONDITION, into="workload.clients",
+    )
+    threads: int | None = option(
+        LOAD, Whole(), "Closed loops per client.",
+        default="1", axis=CONDITION, into="workload.threads", rivals=("rate", "arrival"),
+    )
+    rate: float | None = option(
+        LOAD, Number(), "Operations per second (open loop).",
+        default="a closed loop", axis=CONDITION, into="workload.rate",
+    )
+    arrival: str | None = option(
+        LOAD, Choice("arrival", ("poisson", "constant")), "Arrival process of an open loop.",
+        default="poisson", axis=CONDITION, into="workload.arrival",
+    )
+    workload: str | Workload | None = option(
+        LOAD, NamedWorkload(), "Workload, such as ycsb-a, queue or bank, or a property file of YCSB.",
+        default="the protocol's own", axis=CONDITION, files=True, rivals=("mix",),
+    )
+    mix: tuple[tuple[str, float], ...] | None = option(
+        LOAD, Mix(), "Shares of operations, as in read=0.9,write=0.1.",
+        default="the workload's",
+    )
+    write_share: float | None = option(
+        LOAD, Share(), "Share of writes, from 0 to 1; the rest are reads. Replaces --workload and --mix.",
+        default="the workload's", axis=CONDITION, rivals=("workload", "mix"),
+    )
+    conflict_share: float | None = option(
+        LOAD, Share(),
+        "Share of requests, from 0 to 1, that go to one key; the rest go to keys that no other client uses. Replaces "
+        "--keys and --distribution.",
+        default="all clients share all keys", axis=CONDITION, rivals=("keys", "distribution"),
+    )
+    keys: int | None = option(
+        LOAD, Whole(), "Number of keys.",
+        default="16", axis=CONDITION, into="workload.keys",
+    )
+    distribution: str | None = option(
+        LOAD, Text(), "Key distribution: uniform, zipfian, hotspot, latest or sequential.",
+        default="uniform; latest for ycsb-d", metavar="NAME", axis=CONDITION, into="workload.distribution",
+    )
+    skew: float | None = option(
+        LOAD, Number(), "Exponent of zipfian and latest.",
+        default="0.99", axis=CONDITION, into="workload.skew",
+    )
+    zipf: float | None = option(
+        LOAD, Number(), "Short for --distribution zipfian --skew SKEW.",
+        metavar="SKEW", axis=CONDITION, rivals=("skew", "distribution"),
+    )
+    key_draw: str | None = option(
+        LOAD, Text(),
+        "How the distributions zipfian and latest choose keys. plain follows a Zipf law over the keys. ycsb copies "
+        "YCSB's generator, in which the hottest key of zipfian gets a smaller share.",
+        default="plain; ycsb with --workload FILE", metavar="NAME", axis=CONDITION,
+    )
+    insert_share: float | None = option(
+        LOAD, Share(),
+        "Share of writes, from 0 to 1, that stand for YCSB's inserts. The number of keys is fixed, so an insert "
+        "overwrites the oldest key, which then counts as the newest. Needs --key-draw ycsb.",
+        default="0", axis=CONDITION,
+    )
+    value_bytes: int | None = option(
+        LOAD, Size(), "Size of a value: bytes, or as in 1KiB (1,024) or 1kB (1,000).",
+        default="16", axis=CONDITION, into="workload.value_bytes", real=False,
+    )
+    preload: bool | None = option(
+        LOAD, Flag(),
+        "Write every key once before the load, so that reads find values. These writes are checked, but not measured.",
+        default="only with --workload FILE", negatable=True, axis=CONDITION,
+    )
+
+    network: str | Network | None = option(
+        NETWORK, NamedNetwork(),
+        "A named network (bench list networks), or a file of round trips. NAME:A+B uses only these regions.",
+        default="none", axis=CONDITION, files=True, rivals=("latency",),
+    )
+    server_regions: Places | None = option(
+        NETWORK, Regions(),
+        "Region of --network for each server, as in VA+VA+EU or VA:2+EU. With --nodes, the list is repeated or cut.",
+        default="all regions in turn", metavar="A+A+B", axis=SETTING,
+    )
+    client_regions: Places | None = option(
+        NETWORK, Regions(), "Regions of --network that the clients take in turn.",
+        default="all", metavar="A+B", axis=CONDITION,
+    )
+    leader_region: str | None = option(
+        NETWORK, Text(),
+        "Region of --network to which the leader of raft, paxos, vr or zab is moved before the load. After a "
+        "failover, any server may lead.",
+        default="wherever it is elected", metavar="REGION", axis=SETTING, into="leader_region", real=False,
+    )
+    latency: Latency | str | None = option(
+        NETWORK, Delay(), 'One-way delay: 2ms, "lognormal(2ms, 0.5)", or a file with ping or mtr output or a table.',
+        default="0", axis=CONDITION, files=True,
+    )
+    client_latency: Latency | str | None = option(
+        NETWORK, Delay(), "One-way delay between clients and servers.",
+        default="as between servers", axis=CONDITION, files=True,
+    )
+    trace_order: str | None = option(
+        NETWORK, Text(),
+        "Replay a timed latency trace from its beginning, a random offset or its worst stretch, or sample from it.",
+        default="time", metavar="time|shifted|worst|random",
+    )
+    loss: float | None = option(
+        NETWORK, Share(), "Probability that a message is lost, as 0.01 or 1%.",
+        default="0", axis=CONDITION, into="network.loss",
+    )
+    duplication: float | None = option(
+        NETWORK, Share(), "Probability that a message arrives twice.",
+        default="0", axis=CONDITION, into="network.duplication", real=False,
+    )
+    fifo: bool | None = option(
+        NETWORK, Flag(), "Keep each link's order: a slow message holds up those behind it.",
+        axis=CONDITION, into="network.fifo", real=False,
+    )
+    reliable: bool | None = option(
+        NETWORK, Flag(), "Links behave as TCP does: they keep the order, and a loss becomes a delay.",
+        default="only beside a real server", negatable=True, axis=CONDITION, into="network.reliable",
+    )
+    bandwidth: float | None = option(
+        NETWORK, Bandwidth(),
+        "Bytes per second, as in 10MB, or bits, as in 100Mbit, per link and direction; 0 is no limit.",
+        default="0", axis=CONDITION, into="network.bandwidth",
+    )
+    clock_offset: int | None = option(
+        NETWORK, Time(), "Wall clocks start within +-TIME (sim).",
+        default="0", axis=CONDITION, into="clock_offset", only="sim", real=False,
+    )
+    clock_drift_ppm: float | None = option(
+        NETWORK, Number(), "Clock rates are within +-PPM (sim).",
+        default="0", metavar="PPM", axis=CONDITION, into="clock_drift_ppm", only="sim", real=False,
+    )
+
+    fault: tuple[str | AnyFault, ...] = option(
+        FAULTS, Fault(),
+        'A fault, such as "crash leader at 2s for 1s", or a change of --rate, such as "surge by 4x at 2s for 1s". Add '
+        "\"every 2s\" to repeat it, and give the option again for another fault. 'bench list faults' lists all kinds, "
+        "and docs/faults.md in the manual has an example of each.",
+        repeated=True,
+    )
+    faults: tuple[str, ...] = option(
+        FAULTS, Text(),
+        "A ready-made schedule of faults for a failure model, such as crash, omission or timing; repeatable.",
+        metavar="MODEL", repeated=True, real=False,
+    )
+    nemesis: Nemesis | Literal[False] | None = option(
+        FAULTS, RandomFaults(),
+        "Random faults, drawn from the seed. Name their kinds, as in crash,partition, or get a general mix.",
+        bare=GENERAL,
+    )
+    nemesis_interval: int | None = option(
+        FAULTS, Time(typical_s=0.5), "Mean time between random faults.",
+        default="0.5", axis=CONDITION,
+    )
+    nemesis_length: int | None = option(
+        FAULTS, Time(typical_s=0.4), "Mean length of a random fault.",
+        default="0.4", axis=CONDITION,
+    )
+    torture: bool | None = option(
+        FAULTS, Flag(),
+        "Take a real system through a tour of faults. For a protocol, draw the cluster, network, load and frequent "
+        "faults from the seed (sim).",
+        torture=True,
+    )
+    extremes: tuple[str, ...] | None = option(
+        FAULTS, Extremes(),
+        "Extreme settings for --torture: none, or some of size, knobs, workload, keys, calm, clients, late, slow, "
+        "drift, disk, gap.",
+        default="drawn by the seed", real=False, torture=True,
+    )
+    seed: int | None = option(
+        TRIAL, Whole(), "Seed of all random choices.",
+        default="1", into="seed", torture=True, one_run=True,
+    )
+
+    check_budget: float | None = option(
+        OUTPUT, Seconds(), "Seconds per checker.",
+        default="20", into="check_budget_s", torture=True,
+    )
+    invariants: bool | None = option(
+        OUTPUT, Flag(), "Check global state after each step, which only the simulator can.",
+        default="on", negatable=True, into="invariants", real=False,
+    )
+    spans: bool | None = option(
+        OUTPUT, Flag(), "Store spans of operations with the run, as an OpenTelemetry file (ray).",
+        into="trace", only="ray", real=False, one_run=True,
+    )
+    record_mb: float | None = option(
+        OUTPUT, Megabytes(), limits.RECORD_HELP,
+        into="record_mb", only="ray", real=False,
+    )
+    codec: bool | None = option(
+        OUTPUT, Flag(), "Encode and decode every message, as live runs do (sim).",
+        into="codec", only="sim", real=False,
+    )
+
+    bin: str | None = option(
+        PROGRAM, Text(), "A Maelstrom node to run as each server. --workload then takes Maelstrom's names.",
+        default="none", metavar="FILE", real=False,
+    )
+    args: str | None = option(
+        PROGRAM, Text(), "Its arguments, as in a shell.",
+        default="none", real=False,
+    )
+    env: tuple[str, ...] = option(
+        PROGRAM, Variable(),
+        "An environment variable for it, whose value is not stored; repeatable. NAME alone passes on your own.",
+        repeated=True, adds=True, real=False,
+    )
+    files: tuple[str, ...] = option(
+        PROGRAM, Text(), "A file or folder that it needs; repeatable.",
+        flag="--with", metavar="PATH", repeated=True, real=False,
+    )
+    log_mb: float | None = option(
+        PROGRAM, Megabytes(), limits.LOG_HELP,
+        into="log_mb", only="ray", real=False,
+    )
+
+    link: str | None = option(
+        CLUSTER, Choice("link", ("tcp", "ray", "packets", "proxy")),
+        "How messages travel between actors: over TCP streams, or as Ray calls. The others are for real systems: "
+        "packets gives them a private network, and proxy the TCP proxy, even if the trial needs neither.",
+        default="tcp", axis=CONDITION, into="link", only="ray",
+    )
+    actor_nodes: int | None = option(
+        CLUSTER, Whole(), "Nodes per actor. A node still crashes alone; the target host:n3 is n3's whole process.",
+        default="1 up to ten nodes, else as few as the cluster's CPUs allow, at most 10",
+        axis=CONDITION, into="actor_nodes", only="ray", real=False,
+    )
+    machine_per_server: bool | None = option(
+        CLUSTER, Flag(),
+        "Give each server a machine of its own, so that an autoscaler adds machines. Fails if there are too few.",
+        axis=CONDITION, into="machine_per_server", only="ray",
+    )
+    restart: str | None = option(
+        CLUSTER, Choice("restart", ("supervisor", "ray")),
+        "Restart killed processes as scheduled, from spares that were started in advance (supervisor), or at once in "
+        "a new process, whatever the fault's down time (ray).",
+        default="supervisor", axis=CONDITION, into="restart", only="ray", real=False,
+    )
+    generators: int | None = option(
+        CLUSTER, Whole(),
+        "Number of load generator processes, on separate machines if possible. Those of real servers run on this "
+        "machine.",
+        default="1; rate=max adds more while they are the limit", axis=CONDITION, into="generators", only="ray",
+    )
+    # fmt: on
+
+    def given(self) -> dict[str, Any]:
+        """See :meth:`.declaration.Layer.given`. Invariants are checked anyway."""
+        return {name: value for name, value in super().given().items() if (name, value) != ("invariants", True)}
+
+    def values_for(self, part: str = "") -> dict[str, Any]:
+        """The values that go unchanged into a trial, or into its ``workload`` or ``network``, by their fields there."""
+        targets = ((self.declared()[name].into.rpartition("."), value) for name, value in self.given().items())
+        return {field: value for (holder, _, field), value in targets if field and holder == part}
+
+
+def flag(name: str) -> str:
+    """The flag of an option of trials."""
+    return TrialOptions.declared()[name].flag
+
+
+def of_cells() -> list[str]:
+    """The options that a sweep or a study gives to all of its cells."""
+    return [name for name, each in TrialOptions.declared().items() if not each.one_run]
+
+
+def with_rivals(names: Iterable[str]) -> set[str]:
+    """These options, and all that they replace in an earlier layer."""
+    given = set(names)
+    pairs = ((name, rival) for name, each in TrialOptions.declared().items() for rival in each.rivals)
+    return given.union(*(pair for pair in pairs if not given.isdisjoint(pair)))

@@ -1,0 +1,140 @@
+"""What one run of a sweep does: its cells, their numbers of trials, and their service times."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+from dataclasses import replace
+from typing import TYPE_CHECKING
+
+import msgspec
+
+from .. import limits, waiting
+from ..errors import (
+    UsageError,
+)
+from ..results.evidence import limit_in_bytes
+from ..results.grid import Cell, calibrated
+from ..results.store import RunFolder, Skipped
+from ..runtime.calibration import Calibration, check_service, kept
+from ..spec.sweep_options import Options
+from ..stats.looks import Precision
+from ..summary.goals import goal_of
+from ..summary.metrics import column_of
+from ..units import plural
+from . import race
+from .expanding import error_for_compute, expand_grid
+from .runtimes import as_asked, check_live
+
+if TYPE_CHECKING:
+    from .api import Sweep
+
+
+def plan(sweep: Sweep, options: Options) -> tuple[list[Cell], Options, tuple[Skipped, ...]]:
+    """Return the cells of a run, its options with their numbers filled in, and the combinations that are skipped."""
+    options = resolved(sweep, options)
+    if sweep.measure is None and sweep.compute is None:  # a script's own metrics are not known yet
+        shown_columns(sweep, options)
+        goal_of(options.want or sweep.want)
+    cells, skipped = expand_grid(sweep.under(options), options.overrides)
+    cells, options = as_asked(cells[: options.cells], options)
+    if not options.seeds:
+        cells = [replace(cell, index=index) for index, cell in enumerate(each for each in cells if each.lives)]
+        if not cells:
+            raise UsageError("none of these cells has live trials: leave out --runtime ray")
+    _check_trial_limit(sweep, cells, options)
+    if options.live:
+        check_live(cells)
+    return calibrated(cells, calibration_of(sweep, options)), options, skipped
+
+
+def _check_trial_limit(sweep: Sweep, cells: Sequence[Cell], options: Options) -> None:
+    """Refuse a sweep with more trials than the limit allows, unless a budget will end it earlier."""
+    precision = precision_of(sweep, options)
+    asked = {"live trials": options.live or 0, "seeds": options.seeds or 0}
+    if options.budget_s is not None and not options.exact:
+        asked = {}
+    if precision is not None:
+        asked["seeds"] = precision.most
+    for what, each in asked.items():
+        total = sum(cell.of(each) if what == "seeds" else each for cell in cells)
+        limits.TRIALS.check_total(total, f"{plural(len(cells), 'cell')} with {limits.number(each)} {what} each")
+
+
+def calibration_of(sweep: Sweep, options: Options) -> Calibration | None:
+    """Return the calibration that gives simulated trials their service times, or None for the default times.
+
+    Raises:
+        UsageError: no floor is stored for this machine, or the run's folder was begun with other service times.
+    """
+    asked = sweep.service if options.service is None else options.service
+    check_service(asked)
+    folder = None if options.out is None else RunFolder(options.out)
+    before = None if folder is None else folder.description()
+    if before is None or not before.sittings:
+        return kept() if asked == "calibrated" else None
+    began = "default" if before.calibration is None else "calibrated"
+    if options.service is not None and asked != began:
+        raise UsageError(f"{folder} began with {began} service times: give another folder with --out")
+    return before.calibration
+
+
+def resolved(sweep: Sweep, options: Options) -> Options:
+    """Validate the options, and fill in the sweep's own values for those that were not given.
+
+    Raises:
+        UsageError: a number is out of range.
+    """
+    if options.resolved:
+        return options
+    options = replace(options, decide=(options.decide or sweep.decide) and not options.no_decide)
+    seeds = sweep.seeds if options.seeds is None else options.seeds
+    live = sweep.live if options.live is None else options.live
+    own_budget = race.BUDGET_S if options.decide else sweep.budget_s
+    budget = own_budget if options.budget_s is None else options.budget_s
+    if options.runtime not in (None, "sim", "ray"):
+        raise UsageError(f"unknown runtime {options.runtime!r}: sim or ray")
+    if options.runtime == "sim":
+        live = 0
+    if options.runtime == "ray":
+        # Nothing is simulated, so an explicit number of seeds means that many live trials.
+        live, seeds = (options.seeds or max(live, 1)) if options.live is None else live, 0
+    for name, value in (("seeds", seeds), ("live", live)):
+        if value < 0:
+            raise UsageError(f"{name} {value} is out of range: at least 0")
+    if live and sweep.compute is not None:
+        raise error_for_compute(sweep, "nothing of this sweep runs live")
+    if seeds + live == 0:
+        raise UsageError("nothing to run: neither seeds nor live trials are asked for")
+    if budget is not None and not 0 < budget < math.inf:
+        raise UsageError(f"budget {budget:g} is out of range: seconds, above 0")
+    if options.precision is not None and not 0 < options.precision < math.inf:
+        raise UsageError(f"precision {options.precision:g} is out of range: a share of the median, above 0")
+    if options.precision is not None and options.seeds is not None:
+        raise UsageError("give either seeds or a precision: the precision decides the number of seeds")
+    for name, number in (("jobs", options.jobs), ("cells", options.cells)):
+        if number is not None and number < 1:
+            raise UsageError(f"{name} {number} is out of range: at least 1")
+    limits.PROCESSES.check(options.jobs or 0, "jobs")
+    waiting.limits(options.wait_s)
+    limit_in_bytes(options.evidence_mb)
+    exact = options.seeds is not None and options.budget_s is None and not options.decide
+    options = replace(options, seeds_asked=options.seeds, live_asked=options.live)
+    return replace(options, seeds=seeds, live=live, budget_s=budget, exact=exact, resolved=True)
+
+
+def shown_columns(sweep: Sweep, options: Options) -> tuple[str, ...]:
+    """Return the columns that ``--show`` names. A name may be given with or without its unit."""
+    own = [sweep.show] if isinstance(sweep.show, str) else sweep.show
+    names = [name.strip() for each in (*own, *options.show) for name in each.split(",")]
+    if sweep.measure is None and sweep.compute is None:
+        return tuple(dict.fromkeys(column_of(name, "metric in --show") for name in names))
+    return tuple(dict.fromkeys(names))  # these may be the script's own metrics, which are not known yet
+
+
+def precision_of(sweep: Sweep, options: Options) -> Precision | None:
+    """Return the precision to reach in this run. An explicit number of seeds turns the sweep's own off."""
+    if options.precision is not None:
+        declared = sweep.precision or Precision(metric=sweep.metric, width=options.precision)
+        return msgspec.structs.replace(declared, width=options.precision)
+    return sweep.precision if options.seeds_asked is None else None

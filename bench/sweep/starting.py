@@ -1,0 +1,95 @@
+"""The start of a run: the last checks, the description that is stored with it, and the hand-over to its phases."""
+
+from __future__ import annotations
+
+import shlex
+from typing import TYPE_CHECKING
+
+from ..durations.settings import read_lines
+from ..execution.server_links import same_links
+from ..results import mirror
+from ..results.grid import Cell, Point, calibrated, changed
+from ..results.result import SweepResult
+from ..results.store import Description
+from ..spec.sweep_options import Options
+from . import resuming
+from .expanding import cell_at, fault_axes
+from .phases import Phases
+from .planning import calibration_of, plan, precision_of, shown_columns
+from .preparing import check_installed, check_resumed, check_rights, stated_by
+
+if TYPE_CHECKING:
+    from .api import Sweep
+
+
+def run(sweep: Sweep, options: Options, script: str) -> SweepResult:
+    """Run the trials that are not stored yet, and return the result of the whole sweep.
+
+    Raises:
+        UsageError: the sweep or an option is invalid. Nothing was started or written.
+    """
+    cells, options, skipped = plan(sweep, options)
+    calibration, with_faults = calibration_of(sweep, options), sweep.under(options)
+    fixed = sweep.fixed or shlex.join(word for fault in options.faults for word in ("--fault", fault))
+    check_resumed(options.out, sweep.name, fixed)
+    faults = fault_axes(with_faults, options.overrides)
+    if not options.seeds:
+        check_installed(cells)
+        check_rights(cells)
+    live = [cell.trial("ray", seed) for cell in cells if options.live and cell.lives for seed in (1, 2)]
+    links = same_links(live, options.address)
+
+    def calibrated_cell_at(point: Point) -> Cell:
+        return changed(calibrated([cell_at(with_faults, point, options.overrides)], calibration), links)[0]
+
+    description = Description(
+        name=sweep.name,
+        question=sweep.question,
+        script=script,
+        seeds=options.seeds or 0,
+        live=options.live or 0,
+        budget_s=options.budget_s,
+        metric=sweep.metric,
+        biases=tuple(sweep.biases),
+        read=read_lines(options.overrides, sweep.files, sweep.grid),
+        calibration=calibration,
+        precision=precision_of(sweep, options),
+        stated=(*sweep.stated, *stated_by(cells), *faults.stated(), *options.notes),
+        shown=shown_columns(sweep, options),
+        want=options.want or sweep.want,
+        command=sweep.command,
+        fixed=fixed,
+        skipped=skipped,
+        decide=options.decide,
+        resume=resuming.command_of(sweep.command, options),
+        conditions=(*sweep.conditions, *faults.grid),
+        variants=tuple(sweep.variants),
+        choose=tuple(sweep.choose),
+        titles=dict(sweep.titles),
+        shares=tuple(sweep.shares),
+        maximised=tuple(sweep.maximised),
+    )
+    if options.out is not None:
+        mirror.check_writable(options.out)  # fail before waiting for a cluster
+    if options.address is not None:
+        from ..run import find_cluster
+
+        find_cluster(options.address)  # fail before anything is written
+    return Phases(
+        description,
+        changed(cells, links),
+        options,
+        entry=sweep.runs,
+        at=calibrated_cell_at,
+        build=sweep.trial,
+        report=_write_partial_report,
+    ).run()
+
+
+def _write_partial_report(result: SweepResult) -> None:
+    """Write the report of a sweep that ended early. It omits the script's conclusion, which may need all trials."""
+    from ..report import render
+
+    report = render(result, result.folder / "report.html")
+    mirror.push(report)
+    print(f"report: {mirror.shown(report)}")
