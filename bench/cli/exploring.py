@@ -15,6 +15,7 @@ from protocols.requests import Cas, Read, Transaction, Write
 from ..atomic import write_file
 from ..console import Console
 from ..errors import EXIT_UNKNOWN, EXIT_VALID, EXIT_VIOLATION, UsageError
+from ..exits import EXIT_INTERRUPTED
 from ..hunt.explore.canonical import NotComparable
 from ..hunt.explore.search import Explorer, Found, Scope
 from ..hunt.explore.steps import KINDS, Step
@@ -30,7 +31,6 @@ from ..trial import Trial
 from ..trial.mutation import find_mutant
 from ..trial.params import build_configs, read_params
 from ..workload.spec import Workload
-from . import EXIT_INTERRUPTED
 from .progress import progress
 from .scenario import show_steps
 

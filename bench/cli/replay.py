@@ -149,12 +149,12 @@ def window(page: Path | None, start: str | None, until: str | None) -> tuple[int
         UsageError: there is no page to play it, or it ends before it begins.
     """
     from ..errors import UsageError
-    from .build import duration_of
+    from ..spec.scalars import Time
 
     if page is None and (start is not None or until is not None):
         raise UsageError("--from and --until say what part of the run --page plays: give --page FILE, too")
-    low = None if start is None else duration_of(start, "--from")
-    high = None if until is None else duration_of(until, "--until")
+    low = None if start is None else Time().read(start, "--from")
+    high = None if until is None else Time().read(until, "--until")
     if low is not None and high is not None and low >= high:
         raise UsageError(f"--from {start} is not before --until {until}")
     return low, high

@@ -173,6 +173,7 @@ def compare(
     Raises:
         UsageError: they ran on different machines, have no cell in common, or a metric does not exist.
     """
+    after = after.named_like(before)
     metrics = [column_named(name, before, after) for name in metrics]
     tolerated = {column_named(name, before, after): share for name, share in (tolerated or {}).items()}
     if not 0 < alpha < 1:
@@ -295,6 +296,7 @@ def _identical(before: Side, after: Side, cells: Sequence[str]) -> list[str]:
 
 def with_intervals(found: Comparison, before: Side, after: Side) -> Comparison:
     """The same with an interval for each change: a bootstrap each, so only where they are shown."""
+    after = after.named_like(before)
     changes = []
     for each in found.changes:
         low, high = Pair.of(before, after, each.cell, each.metric).interval(1 - found.alpha)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Hashable, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
@@ -17,6 +17,7 @@ from ..results.grid import describe
 from ..results.mirror import fetched
 from ..results.result import SweepResult
 from ..results.searches import asks_capacity
+from ..results.spelling import identity
 from ..results.stored_trials import read_result
 from ..stats.significance import FEWEST
 from ..summary.cells import Group
@@ -44,6 +45,7 @@ class Side:
         bounds: those of ``--want``, within which such a sweep searched.
         ranking, shown: the metrics by which it is ranked, and those of its table.
         allowed: the harms that its goal allows.
+        meanings: what the name of each of a sweep's cells means, however its values were spelled.
     """
 
     name: str
@@ -55,6 +57,19 @@ class Side:
     ranking: tuple[Measure, ...] = ()
     shown: tuple[Measure, ...] = ()
     allowed: tuple[str, ...] = ()
+    meanings: Mapping[str, Hashable] = field(default_factory=dict)
+
+    def named_like(self, other: Side) -> Side:
+        """This side, in which a cell with the same values as one of the other side has that one's name."""
+        theirs = {meaning: name for name, meaning in other.meanings.items() if name not in self.cells}
+        unmatched = {name: meaning for name, meaning in self.meanings.items() if name not in other.cells}
+        names = {name: theirs.pop(meaning) for name, meaning in unmatched.items() if meaning in theirs}
+        return replace(
+            self,
+            cells={names.get(name, name): trials for name, trials in self.cells.items()},
+            probes={names.get(name, name): trials for name, trials in self.probes.items()},
+            meanings={names.get(name, name): meaning for name, meaning in self.meanings.items()},
+        )
 
     @property
     def code(self) -> str:
@@ -119,17 +134,19 @@ def of_sweep(sweep: SweepResult) -> Side:
     """The trials of a sweep; those of other code or of cells no longer in its grid are left out."""
     judged, sittings = sweep.judged, sweep.description.sittings
     points = [dict(point) for point in judged.description.points]
+    rows = [row for row in judged.rows if row.point in points]
     summary = summarize(sweep)
     allowed = summary.goal.allowed
     accepted = (*allowed, *[STALENESS] * ("stale_reads" in allowed))
     side = Side(
         name=sweep.folder.name,
-        cells=_by_cell((row.point, row.result) for row in judged.rows if row.point in points),
+        cells=_by_cell((row.point, row.result) for row in rows),
         provenance=sittings[-1] if sittings else {},
         machines=machines_of(sittings),
         ranking=summary.ranking,
         shown=tuple(each for each in summary.columns if each.built_in not in accepted),
         allowed=allowed,
+        meanings={_name(row.point, row.result): (identity(row.point), _world(row.result)) for row in rows},
     )
     if sweep.description.searches is None:
         return side
@@ -138,10 +155,14 @@ def of_sweep(sweep: SweepResult) -> Side:
     return replace(side, probes={cell: probes.get(cell, ()) for cell in side.cells}, bounds=bounds)
 
 
+def _name(point: Mapping[str, Any], result: Result) -> str:
+    return f"{describe(point)} ({_world(result)})"
+
+
 def _by_cell(trials: Iterable[tuple[Mapping[str, Any], Result]]) -> dict[str, tuple[Result, ...]]:
     cells: dict[str, list[Result]] = {}
     for point, result in trials:
-        cells.setdefault(f"{describe(point)} ({_world(result)})", []).append(result)
+        cells.setdefault(_name(point, result), []).append(result)
     return {name: tuple(results) for name, results in cells.items()}
 
 

@@ -400,6 +400,25 @@ def _written(value: Any) -> str:
     return f"{value[0]:g}..{value[1]:g}" if isinstance(value, tuple) and len(value) == 2 else str(value)
 
 
+def value_like(name: str, given: Any, like: Any) -> Any:
+    """Text or a value of Python as a value of the same kind as ``like``, an existing value of the axis.
+
+    Raises:
+        UsageError: it is of another kind.
+    """
+    if isinstance(given, str):
+        return _value(name, given, like)
+    if isinstance(like, tuple) and isinstance(given, tuple):
+        return tuple(value_like(name, each, 0.0) for each in given)
+    if type(like) in (int, float) and type(given) in (int, float) and (type(like) is float or given % 1 == 0):
+        return type(like)(given)
+    if isinstance(like, str) and isinstance(given, int | float):  # a name or a number, as a quorum is
+        return str(given)
+    if type(given) is not type(like):
+        raise UsageError(f"{name}={given!r} is not a value of that axis: give one like {like!r}")
+    return given
+
+
 def _value(name: str, text: str, like: Any) -> Any:
     """``text`` as a value of the same kind as ``like``, an existing value of the axis."""
     try:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Hashable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, TypeVar
 
@@ -12,6 +12,7 @@ from ..errors import UsageError
 from .grid import UNUSED, Point, listed
 from .hosts import hosts_of
 from .result import SweepResult
+from .spelling import meaning
 from .store import Description, Row, Search, Skipped
 from .variables import in_seconds, variables
 
@@ -119,6 +120,15 @@ def _cells(results: Sequence[SweepResult]) -> list[_Cell]:
             cells.append(_Cell(number, dict(skipped.point), own[-1].origin, refusal=skipped.reason))
         earlier += len(sittings)
     return cells
+
+
+def _spell_alike(cells: Sequence[_Cell]) -> None:
+    """Give each value of an axis the label that it has in the first sweep, as ``500us`` where that has ``0.5ms``."""
+    first: dict[tuple[str, Hashable], tuple[int, Any]] = {}
+    for cell in cells:
+        for axis, label in cell.point.items():
+            sweep, earlier = first.setdefault((axis, meaning(axis, label)), (cell.sweep, label))
+            cell.point[axis] = label if sweep == cell.sweep else earlier
 
 
 def _each_trial_once(results: Sequence[SweepResult]) -> list[list[Row]]:

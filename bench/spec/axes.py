@@ -45,7 +45,7 @@ class Axis:
         Raises:
             UsageError: it has no values, or too many.
         """
-        if isinstance(given, str):
+        if isinstance(given, str) or (isinstance(given, os.PathLike) and os.path.isfile(given)):
             return cls(str(given))
         values = [given] if isinstance(given, Mapping) else listed_values(f"the axis {name}", given)
         limits.check_depth(values, f"the axis {name}")
@@ -70,6 +70,11 @@ class Axis:
         if isinstance(given := plain(given), list | range):
             given = limits.CANDIDATES.listed(given, f"{name} has too many values")
         return cls.listed(name, given)
+
+    @property
+    def is_typed(self) -> bool:
+        """Whether it is text, as a command line gives it."""
+        return isinstance(self.given, str)
 
     def values(self, is_whole: Callable[[str], bool] | None = None) -> list[Any]:
         """The values one by one. ``is_whole`` recognises those that contain a comma, in text."""

@@ -81,7 +81,7 @@ def check_axes(argument: str, axes: Mapping[str, Axis]) -> None:
         raise UsageError(f"{PROTOCOL} is not an axis of {argument}: give the list of protocols as the first argument")
 
 
-def title(name: Any, question: Any) -> dict[str, str]:
+def title(name: Any, question: Any) -> dict[str, Any]:
     """The name and the question that a script gives. Either is empty if it gives none.
 
     Raises:

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from dataclasses import dataclass
-from typing import Literal, get_args
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Any, Literal, get_args
 
 from .declaration import Shorthand, option
 from .running import OUTPUT, SEARCH, SIZE, WHAT, WHERE, Running
@@ -22,10 +22,13 @@ class TuneOptions(Running):
         settings: each is ``KEY=VALUE``. A study with its own trial function reads them as values like those of its own
             settings, and ``current=...`` as what ``system`` is set to now.
         across: each is ``NAME=A,B``, the values of a condition, which are read likewise.
+        values, conditions: the same as values of Python, by name.
     """
 
     settings: Sequence[str] = ()
     across: Sequence[str] = ()
+    values: Mapping[str, Any] = field(default_factory=dict)
+    conditions: Mapping[str, Sequence[Any]] = field(default_factory=dict)
 
     # fmt: off
     system: str | None = option(

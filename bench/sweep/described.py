@@ -80,7 +80,7 @@ def _with_own_trials(sweep: Sweep, given: Spec[Options]) -> tuple[Sweep, Options
             "its --help lists the axes that NAME=VALUE changes"
         )
     faults = tuple(map(Fault().show, given.options.fault))
-    typed = {name: axis for name, axis in given.axes.items() if isinstance(axis.given, str)}
+    typed = {name: axis for name, axis in given.axes.items() if axis.is_typed}
     values = {name: axis.values() for name, axis in given.axes.items() if name not in typed}
     filled = placeholders([*(faults or sweep.faults), *map(str, values.get(FAULT, ()))])
     for name in values:
@@ -91,7 +91,7 @@ def _with_own_trials(sweep: Sweep, given: Spec[Options]) -> tuple[Sweep, Options
     return replace(sweep, grid=grid), replace(given.running, overrides=axis_words(typed), faults=faults)
 
 
-def built_from(spec: Spec[Options]) -> tuple[dict[str, Any], str | None]:
+def built_from(spec: Spec[Options]) -> tuple[dict[str, Any], Literal["sim", "ray"] | None]:
     """The fields of a sweep that follow from its spec, and its runtime, which is None for both.
 
     Raises:

@@ -79,7 +79,19 @@ def _with_own_trials(study: Study, given: Spec[TuneOptions]) -> TuneOptions:
             f"{flag(name)} does not apply to the study {study.name}, which makes its own trials: "
             f"NAME=VALUE changes its settings ({', '.join(study.settings) or 'it has none'})"
         )
-    return replace(given.running, settings=axis_words(given.axes), across=axis_words(given.across))
+    typed = {name: axis for name, axis in given.axes.items() if axis.is_typed}
+    across = {name: axis for name, axis in given.across.items() if axis.is_typed}
+    values = {name: axis.bounds() or _only_value(name, axis) for name, axis in given.axes.items() if name not in typed}
+    conditions = {name: axis.values() for name, axis in given.across.items() if name not in across}
+    options = replace(given.running, settings=axis_words(typed), across=axis_words(across))
+    return replace(options, values=values, conditions=conditions)
+
+
+def _only_value(name: str, axis: Axis) -> Any:
+    value, *others = axis.values()
+    if others:
+        raise UsageError(f"{name} is a setting of the study and takes one value, not {1 + len(others)}")
+    return value
 
 
 def _built(shell: Study, spec: Spec[TuneOptions], sampler: Sampler | None) -> Study:

@@ -19,7 +19,7 @@ from ..hidden import hide_in_line, why_another
 from ..network.chosen import EVEN
 from ..platforms import require_linux
 from ..results.files import check_ours
-from ..results.grid import frozen, override
+from ..results.grid import frozen, override, value_like
 from ..results.grid import resolve as distinct
 from ..results.mirror import shown
 from ..results.spelling import same_words
@@ -52,7 +52,7 @@ def resolve(study: Study, options: TuneOptions) -> Study:
     options = replace(options, settings=[_whole(text, study) for text in measured.overrides])
     before = begun(study, options)
     current = next((text.partition("=")[2] for text in options.settings if text.startswith(CURRENT)), "")
-    settings = _settings(study, [text for text in options.settings if not text.startswith(CURRENT)])
+    settings = _settings(study, [text for text in options.settings if not text.startswith(CURRENT)], options.values)
     settings |= {name: names[-1] for name, names in measured.files.items()}
     if before is not None:
         if (options.system or before.system, current or before.current) != (before.system, before.current):
@@ -63,7 +63,7 @@ def resolve(study: Study, options: TuneOptions) -> Study:
     if before is not None:
         told = {name: _as(value, study.settings.get(name)) for name, value in before.settings.items()}
         began = {**study.settings, **told}  # the study may have more settings now
-        if began != settings and any(not text.startswith(CURRENT) for text in options.settings):
+        if began != settings and (options.values or any(not text.startswith(CURRENT) for text in options.settings)):
             raise UsageError(f"{_place(options)} began with other settings: give another folder with --out")
         settings = began
     study.validate()
@@ -117,6 +117,10 @@ def _across(study: Study, options: TuneOptions, before: StudyResult | None) -> S
         if name in axes or any(each.partition("=")[0].strip() == name for each in options.settings):
             raise UsageError(f"{name} is given twice: give all its values in one --across {name}=A,B")
         axes[name] = override({key: [value] for key, value in study.settings.items()}, [text])[name]
+    for name, values in options.conditions.items():
+        if name in options.values or any(each.partition("=")[0].strip() == name for each in options.settings):
+            raise UsageError(f"{name} is given twice: give all its values in across")
+        axes[name] = [_setting(study, name, value) for value in values]
     if axes:
         limits.CELLS.check_total(math.prod(map(len, axes.values())), "the combinations of --across")
         combinations = product(*distinct(axes).values())
@@ -124,7 +128,7 @@ def _across(study: Study, options: TuneOptions, before: StudyResult | None) -> S
         for point in corners(study):
             if len({study.described(each) for each in study.under_each(point)}) > 1 and study.shown is not None:
                 raise UsageError(
-                    f"--across {options.across[0]}: {study.name} derives what it recommends from these settings, so "
+                    f"--across {next(iter(axes))}: {study.name} derives what it recommends from these settings, so "
                     "a candidate would not be the same under each. Run it once for each value"
                 )
     if before is None:
@@ -211,7 +215,7 @@ def begun(study: Study, options: TuneOptions) -> StudyResult | None:
     return before
 
 
-def _settings(study: Study, overrides: Sequence[str]) -> dict[str, Any]:
+def _settings(study: Study, overrides: Sequence[str], given: Mapping[str, Any]) -> dict[str, Any]:
     for text in overrides:
         _check_setting(study, text)
     changed = override({name: [value] for name, value in study.settings.items()}, overrides)
@@ -219,10 +223,17 @@ def _settings(study: Study, overrides: Sequence[str]) -> dict[str, Any]:
         if len(values) != 1:
             raise UsageError(f"{name} is a setting of the study and takes one value, not {len(values)}")
     settings = {name: values[0] for name, values in changed.items()}
+    settings |= {name: _setting(study, name, value) for name, value in given.items()}
     for name in unused(study, settings):
         if settings[name] != study.settings[name]:
             raise UsageError(f"{name}= describes an even network, and network={settings['network']} has its own delays")
     return settings
+
+
+def _setting(study: Study, name: str, value: Any) -> Any:
+    """A value of Python for one of the study's settings, of the same kind as the study's own."""
+    _check_setting(study, f"{name}=")
+    return value_like(name, value, study.settings[name])
 
 
 def unused(study: Study, settings: Mapping[str, Any]) -> tuple[str, ...]:

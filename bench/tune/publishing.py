@@ -14,6 +14,7 @@ import msgspec
 from ..atomic import write_file
 from ..errors import UsageError
 from ..report.pages.publication import write_benchmark, write_plots, write_texts
+from ..spec.study_options import TuneOptions
 from ..spec.sweep_options import Options
 from ..sweep.digests import script_digest
 from ..sweep.published import Published, servers_of, write_basis
@@ -22,7 +23,7 @@ from ..sweep.publishing import target_of as sweep_target
 from . import benchmark
 from .log import Log, Measurement, read, same_point
 from .measuring import Measuring
-from .options import TuneOptions, resolve
+from .options import resolve
 from .outcome import StudyResult, fresh_seeds
 from .page import opening
 from .panels import panels

@@ -7,11 +7,11 @@ from functools import cache
 import msgspec
 
 from bench.checkers.verdict import Verdict
-from bench.single.violation import drawn
 from bench.faults.spec import Crash
 from bench.hunt.shrink.oracle import run_against
 from bench.report.drawings.evidence import columns, violation_svg
 from bench.run import run_trial
+from bench.single.violation import drawn
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord, moment
 from bench.workload.spec import Workload

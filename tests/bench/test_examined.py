@@ -18,8 +18,8 @@ from bench.checkers.options import Options
 from bench.checkers.table import Model
 from bench.checkers.verdict import Verdict
 from bench.cli import main
-from bench.single.summary import console, print_summary
 from bench.history.operations import Operation
+from bench.single.summary import console, print_summary
 from bench.trial import Result
 
 from .history.readers.test_locks import checked, events

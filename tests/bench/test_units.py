@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from bench.spec.command import command_of
 from bench.errors import UsageError
 from bench.network.latency import parse_latency
+from bench.spec.command import command_of
 from bench.trial import Trial
 from bench.trial.params import check_units
 from bench.units import check_seconds, parse_duration, plural, were

@@ -12,11 +12,11 @@ from typing import Any
 
 import msgspec
 import numpy as np
+from bench.python.values import as_typed
 
 import bench
 from bench.errors import UsageError
 from bench.history import OK
-from bench.python.values import as_typed
 from bench.results.store import flat
 from bench.run import run_trial
 from protocols.registry import MODULES, load

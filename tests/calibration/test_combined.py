@@ -10,10 +10,10 @@ from click.testing import CliRunner
 
 import bench
 from bench.cli import main
-from bench.single.summary import verdict_line
 from bench.metrics.catalog import FELL_BEHIND
 from bench.metrics.sustained import why_not_sustained
 from bench.report.pages.first_screen import opening
+from bench.single.summary import verdict_line
 from bench.trial import Result
 
 from .schedules import PATIENT

@@ -9,11 +9,11 @@ from typing import Any
 
 import msgspec
 import pytest
+from bench.cli.axes import Subject
+from bench.cli.build import RunOptions
 
 import bench
 from bench import plugins
-from bench.cli.axes import Subject
-from bench.cli.build import RunOptions
 from bench.errors import UsageError
 from bench.report.sentences.schedule import remarks
 from bench.report.sentences.setup import asked, differing_loads

@@ -7,8 +7,8 @@ import runpy
 from pathlib import Path
 
 import pytest
-
 from bench.sweep.command import parse
+
 from tests.experiments.small import script
 
 SCRIPTS = sorted(path for path in Path("experiments").glob("*/*.py") if not path.name.startswith("ask_"))

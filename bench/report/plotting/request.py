@@ -12,6 +12,7 @@ from ...metrics.catalog import LATENCY_COLUMNS
 from ...options import names
 from ...results.grid import listed, override, show
 from ...results.result import SweepResult
+from ...results.spelling import meaning
 from ...results.store import extra
 from ...summary import Group, Measure, clients, summarize
 from ...summary.metrics import THROUGHPUT, column_of, script_measure, short_names
@@ -225,7 +226,9 @@ def selected(axis: str, texts: Sequence[Any], known: Sequence[Any]) -> list[Any]
     Raises:
         UsageError: one of them is not among the ``known`` ones.
     """
-    wanted = [value for given in texts for value in _values(axis, given, known)]
+    by_meaning = {meaning(axis, each): each for each in known}
+    given = (value for each in texts for value in _values(axis, each, known))
+    wanted = [value if value in known else by_meaning.get(meaning(axis, value), value) for value in given]
     for value in wanted:
         if value not in known:
             raise unknown_name(f"value of {axis}", show(axis, value), [show(axis, each) for each in known])

@@ -13,11 +13,11 @@ from bench.checkers import Verdict
 from bench.checkers.convergent import sets
 from bench.checkers.harm import Harm
 from bench.checkers.object.jepsen import check_set_full
-from bench.single.summary import verdict_line
 from bench.errors import EXIT_UNKNOWN, EXIT_VIOLATION
 from bench.faults.spec import FaultRecord
 from bench.history.operations import Operation
 from bench.report.pages.first_screen import opening
+from bench.single.summary import verdict_line
 from bench.trial import Bias, MachineBias, NodeCost, Result, Trial
 from bench.workload.spec import Workload
 

@@ -14,9 +14,9 @@ import bench
 from bench import cli
 from bench.bundle import families
 from bench.bundle.contents import collect
-from bench.spec.command import command_of
 from bench.errors import UsageError
 from bench.hunt.scenario import of_trial
+from bench.spec.command import command_of
 from bench.subject import declares_family, protocol_of
 from bench.sweep import load as load_sweep
 from protocols.registry import MODULES, load

@@ -13,11 +13,11 @@ from click.testing import CliRunner
 import bench
 from bench import lab
 from bench.cli import main
-from bench.single.summary import console, print_summary
 from bench.errors import UsageError
 from bench.hunt.blame import needed_faults
 from bench.hunt.playing import glance_of
 from bench.runtime.ray.links import codec
+from bench.single.summary import console, print_summary
 from bench.trial.mutation import mutate
 from protocols.consensus.clients import Redirect
 from protocols.family import Family

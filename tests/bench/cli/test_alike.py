@@ -7,20 +7,20 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from bench.cli.axes import Subject
+from bench.cli.protocol_study import study_of
+from bench.cli.variants import variants_of
 from click.testing import CliRunner
 
 import bench
 from bench.cli import main
-from bench.cli.axes import Subject
-from bench.spec.command import command_of
-from bench.cli.protocol_study import study_of
-from bench.cli.variants import variants_of
 from bench.errors import UsageError
 from bench.metrics.guarded import RESOURCE_LOST
 from bench.network.placement import region_named, regions_of
 from bench.report.sentences.conclusions import answer
 from bench.results.variables import variables
 from bench.run import prepare
+from bench.spec.command import command_of
 from bench.trial.client_timers import with_equal_timers
 from bench.trial.mutation import load_family
 from bench.trial.regions import client_regions

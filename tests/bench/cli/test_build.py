@@ -1,14 +1,14 @@
 import shlex
 
 import pytest
-
 from bench.cli.build import RunOptions, build_trial, duration_of, parse_mix
-from bench.spec.command import command_of, same_trial
+
 from bench.cli.run import command as run_command
 from bench.errors import UsageError
 from bench.faults.spec import Crash, Nemesis
 from bench.network.latency import Constant, Empirical, Lognormal
 from bench.network.spec import Network
+from bench.spec.command import command_of, same_trial
 from bench.trial import Trial
 from bench.trial.torture import torture
 from bench.workload.presets import PRESETS

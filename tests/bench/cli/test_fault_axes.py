@@ -7,10 +7,10 @@ import sys
 from pathlib import Path
 
 import pytest
-
-from bench import load, make_trial, run_sweep
 from bench.cli.axes import Subject
 from bench.cli.sweep_from_arguments import protocol_sweep
+
+from bench import load, make_trial, run_sweep
 from bench.errors import UsageError
 from bench.faults.notation import format_fault
 from bench.report.sentences.recommendation import recommendation

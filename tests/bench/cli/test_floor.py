@@ -52,6 +52,7 @@ def test_what_is_saved_calibrates_a_simulation(bench, monkeypatch, tmp_path):
     from types import ModuleType
 
     from bench.cli.build import RunOptions, build_trial
+
     from bench.trial import Floor, ServiceTimes
 
     monkeypatch.chdir(tmp_path)

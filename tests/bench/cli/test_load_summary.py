@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from bench.single.summary import _rows
 from bench.faults.spec import FaultRecord
 from bench.report.sentences.conclusions import answer
+from bench.single.summary import _rows
 from bench.summary import summarize
 from bench.trial import Latency, Trial
 from bench.trial.figures import FaultPhases, Phase

@@ -11,18 +11,18 @@ from itertools import pairwise
 from pathlib import Path
 
 import pytest
+from bench.cli.axes import Subject
+from bench.cli.build import RunOptions, build_trial
 from click.testing import CliRunner
 
 import bench
 from bench.bundle import programs
 from bench.cli import maelstrom, main
-from bench.cli.axes import Subject
-from bench.cli.build import RunOptions, build_trial
-from bench.spec.command import command_of, same_trial
 from bench.cli.run_several import trials
 from bench.errors import UsageError
 from bench.execution.worker import ENTRY, bundle_of
 from bench.network.latency import Constant, Uniform
+from bench.spec.command import command_of, same_trial
 from bench.trial import Trial
 from bench.trial.programs import server_names
 from tests.bench.runtime.maelstrom.test_programs import BROKEN, NODE

@@ -2,9 +2,9 @@ import json
 
 import msgspec
 import pytest
+from bench.cli.build import RunOptions, build_trial
 
 from bench.cli import execute, hunt
-from bench.cli.build import RunOptions, build_trial
 from bench.errors import HarnessError
 from bench.execution.executor import Executor
 from bench.execution.pools import Here

@@ -8,12 +8,12 @@ from pathlib import Path
 
 import click
 import pytest
-
-from bench import load, make_trial, run_sweep
-from bench.cli import run_options
 from bench.cli.axes import VARIED, Subject
 from bench.cli.sweep_from_arguments import protocol_sweep
 from bench.cli.trial_options import OPTIONS
+
+from bench import load, make_trial, run_sweep
+from bench.cli import run_options
 from bench.options import NUMBER
 from bench.refresh.stale import examine
 from bench.report.benchmark.conditions import facts

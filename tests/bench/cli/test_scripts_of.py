@@ -8,14 +8,14 @@ from pathlib import Path
 
 import numpy as np
 import pytest
+from bench.cli.sweep_from_arguments import protocol_sweep
+from bench.sweep.origin import settled
 
 from bench import run_sweep
-from bench.cli.sweep_from_arguments import protocol_sweep
 from bench.errors import UsageError
 from bench.refresh.stale import examine
 from bench.report.render import kept_in
 from bench.sweep import Options, Sweep, SweepResult, Threshold, load
-from bench.sweep.origin import settled
 from bench.sweep.published import Published
 from bench.tune import Study, StudyResult, TuneOptions
 from bench.tune.options import resolve

@@ -8,9 +8,9 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from bench.cli.build import RunOptions
 from click.testing import Result
 
-from bench.cli.build import RunOptions
 from bench.cli.run_several import trials
 from bench.trial import Trial
 from tests.bench.cli.conftest import Runs, outcome_of

@@ -7,9 +7,9 @@ import shlex
 import sys
 
 import pytest
+from bench.cli.sweep_from_arguments import protocol_sweep
 
 from bench import run_sweep
-from bench.cli.sweep_from_arguments import protocol_sweep
 from bench.errors import UsageError
 from bench.report.pages.first_screen import opening
 from bench.report.plotting.request import Request, requested

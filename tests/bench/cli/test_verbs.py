@@ -13,13 +13,13 @@ import numpy as np
 import pytest
 
 from bench.cli import VERBS, listing, main
-from bench.spec.command import same_trial
 from bench.errors import UsageError
 from bench.faults.forms import FORMS, usage
 from bench.history.storage import write_history
 from bench.network.latency import parse_latency
 from bench.results import single_runs
 from bench.results.files import check_writable
+from bench.spec.command import same_trial
 from bench.trial import Trial
 from protocols.registry import load
 from tests.bench.cli.conftest import history, outcome_of

@@ -9,14 +9,14 @@ from random import Random
 import msgspec
 import numpy as np
 import pytest
-
 from bench.cli.build import RunOptions, build_trial
-from bench.spec.command import command_of
+
 from bench.errors import UsageError
 from bench.faults.nemesis import generate
 from bench.faults.notation import format_fault, parse_fault
 from bench.faults.spec import ClockDrift, Depose, Idle, tag_of
 from bench.run import run_trial
+from bench.spec.command import command_of
 from bench.trial import Trial
 from bench.trial.extremes import EXTREMES, drawn
 from bench.trial.torture import DURATION, torture

@@ -6,9 +6,9 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from bench.cli.protocol_study import study_of
 
 import bench
-from bench.cli.protocol_study import study_of
 from bench.refresh.stale import differences
 from bench.report.render import single
 from bench.results.store import extra

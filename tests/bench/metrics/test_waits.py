@@ -7,7 +7,6 @@ from typing import Any
 import pytest
 
 import bench
-from bench.single.summary import console, print_summary
 from bench.faults.spec import FaultRecord
 from bench.history import FAIL, INFO, NEVER
 from bench.history.history import READ, WRITE
@@ -19,6 +18,7 @@ from bench.metrics.waits import client_outages, writes_back
 from bench.report.sentences import single_trial
 from bench.report.tables import digest
 from bench.results.result import observed_value
+from bench.single.summary import console, print_summary
 from bench.trial import ClientOutage, Result
 
 from ..histories import MS, S, history

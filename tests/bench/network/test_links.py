@@ -6,11 +6,9 @@ from pathlib import Path
 
 import msgspec
 import pytest
+from bench.cli.build import RunOptions, build_trial
 
 import bench
-from bench.cli.build import RunOptions, build_trial
-from bench.spec.command import command_of
-from bench.spec.input_notes import input_notes
 from bench.errors import UsageError
 from bench.network import Empirical, Network
 from bench.network.chosen import chosen
@@ -20,6 +18,8 @@ from bench.network.presets import NETWORKS
 from bench.network.spec import latency_between
 from bench.report.sentences.setup import placements
 from bench.run import run_trial
+from bench.spec.command import command_of
+from bench.spec.input_notes import input_notes
 
 MS, US = 1_000_000, 1_000
 LOG = (

@@ -7,8 +7,8 @@ from pathlib import Path
 from random import Random
 
 import pytest
-
 from bench.cli.build import RunOptions, build_trial
+
 from bench.errors import UsageError
 from bench.network.latency import sampler
 from bench.network.measured import quantiles, read_latency, read_network

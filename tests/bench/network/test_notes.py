@@ -9,10 +9,10 @@ import pytest
 import bench
 from bench.advisor.questions.decisions.leader_placement import Situation
 from bench.advisor.questions.situation import read
-from bench.spec.input_notes import input_notes
 from bench.network.measured import network_of, read_latency, read_network
 from bench.network.telling import told
 from bench.run import run_trial
+from bench.spec.input_notes import input_notes
 
 MS = 1_000_000
 

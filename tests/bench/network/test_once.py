@@ -8,9 +8,9 @@ from pathlib import Path
 import pytest
 
 import bench
-from bench.spec.input_notes import input_notes
 from bench.network import once, tables
 from bench.network.measured import read_latency
+from bench.spec.input_notes import input_notes
 
 PINGS = "".join(f"[{1700000000 + at}.0] 64 bytes from db: icmp_seq={at + 1} ttl=60 time=10 ms\n" for at in range(20))
 FILES = [

@@ -7,10 +7,10 @@ from pathlib import Path
 
 import pytest
 
-from bench.spec.input_notes import input_notes
 from bench.errors import UsageError
 from bench.network.measured import read_latency
 from bench.network.pings import disagreement, read_pings
+from bench.spec.input_notes import input_notes
 
 
 def linux(answered: Iterable[int], sent: int, received: int) -> list[str]:

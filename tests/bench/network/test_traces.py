@@ -8,8 +8,8 @@ from random import Random
 
 import msgspec
 import pytest
-
 from bench.cli.build import RunOptions, build_trial
+
 from bench.errors import UsageError
 from bench.history import OK
 from bench.network import Constant, Network

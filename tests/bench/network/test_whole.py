@@ -9,10 +9,9 @@ from typing import Any
 import msgspec
 import numpy as np
 import pytest
+from bench.cli.axes import Subject
 
 import bench
-from bench.cli.axes import Subject
-from bench.spec.input_notes import input_notes
 from bench.errors import UsageError
 from bench.network.latency import Empirical
 from bench.network.measured import network_of, quantiles, read_latency
@@ -20,6 +19,7 @@ from bench.network.spec import latency_between
 from bench.report.pages.first_screen import opening
 from bench.report.sentences.conclusions import answer
 from bench.report.sentences.log_coverage import TO_TEST, run_notes
+from bench.spec.input_notes import input_notes
 
 S = 10**9
 RNG = np.random.default_rng(1)

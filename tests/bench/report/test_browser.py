@@ -12,9 +12,9 @@ from xml.etree import ElementTree
 import msgspec
 import pytest
 
-from bench.spec.command import command_of
 from bench.report import render
 from bench.results.answer import Choice, Comparison, words
+from bench.spec.command import command_of
 from bench.sweep import RunFolder
 from bench.trial import Result
 from tests.seeds import catching_seed

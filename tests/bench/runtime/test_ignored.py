@@ -6,12 +6,12 @@ from dataclasses import fields
 from typing import Any
 
 import pytest
+from bench.cli.build import RunOptions
 from click.testing import CliRunner
 from msgspec.structs import replace
 
 import bench
 from bench.cli import maelstrom, main, run
-from bench.cli.build import RunOptions
 from bench.errors import UsageError
 from bench.network.spec import Network
 from bench.report.sentences.setup import operations_text

@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from bench import make_trial, run_trial
-from bench.single.summary import closing_line
 from bench.metrics.longest_outage import longest_outage
+from bench.single.summary import closing_line
 from bench.trial import Result
 
 NARROW = {"param": ["max_in_flight=1", "max_entries=1"], "workload": "cas-only", "latency": "5ms"}

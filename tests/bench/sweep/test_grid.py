@@ -6,12 +6,12 @@ from dataclasses import replace
 from typing import Any
 
 import pytest
+from bench.sweep.command import parse
 
 from bench.errors import UsageError
 from bench.results.grid import calibrated, describe, expand, frozen, override, show
 from bench.runtime.calibration import Calibration
 from bench.sweep import Sweep
-from bench.sweep.command import parse
 from bench.trial import ServiceTimes, Trial
 
 GRID: dict[str, list[Any]] = {

@@ -7,10 +7,10 @@ from statistics import mean
 from typing import Any
 
 import pytest
+from bench.cli.protocol_study import study_of
 from msgspec.structs import replace
 
 import bench
-from bench.cli.protocol_study import study_of
 from bench.compare.sides import of_results
 from bench.results.result import SweepResult
 from bench.summary import summarize

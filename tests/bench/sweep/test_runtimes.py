@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import pytest
+from bench.sweep.command import as_overrides
 
 from bench import make_trial, run_sweep
 from bench.errors import UsageError
 from bench.sweep import Options, Sweep
-from bench.sweep.command import as_overrides
 from bench.sweep.scripts import find, load
 
 

@@ -6,10 +6,10 @@ import msgspec
 import pytest
 
 from bench import make_trial
-from bench.spec.command import command_of
 from bench.plugins import protocol_names
 from bench.run import run_trial
 from bench.runtime.phases import last_rest
+from bench.spec.command import command_of
 from bench.systems.driver.between import round_trip_s
 from bench.trial import Trial
 from bench.trial.mutation import load_family

@@ -5,12 +5,12 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
+from bench.cli.axes import Subject
 
 import bench
-from bench.cli.axes import Subject
-from bench.spec.command import command_of
 from bench.errors import UsageError
 from bench.run import run_trial
+from bench.spec.command import command_of
 from bench.summary.cells import conditions_of, groups_of
 
 NETWORK = "ec2-2013:VA+OR+CA"

@@ -3,8 +3,8 @@ from typing import Literal
 
 import msgspec
 import pytest
-
 from bench.cli.axes import Subject
+
 from bench.errors import UsageError
 from bench.trial.params import build_configs, describe, format_value, parse_param, parse_params
 from protocols.family import Family

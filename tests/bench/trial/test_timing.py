@@ -10,11 +10,11 @@ from typing import Any
 import msgspec
 import pytest
 
-from bench.spec.command import command_of
 from bench.hunt.shrink.oracle import run_against
 from bench.python import make_trial
 from bench.run import prepare, run_trial
 from bench.runtime.sim.run import simulate
+from bench.spec.command import command_of
 from bench.subject import subject_of
 from bench.trial import Result, Trial
 from bench.trial.remedies import notes

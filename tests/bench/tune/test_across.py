@@ -5,9 +5,9 @@ from __future__ import annotations
 from dataclasses import replace
 
 import pytest
+from bench.cli.protocol_study import study_of
 
 from bench import run_study
-from bench.cli.protocol_study import study_of
 from bench.errors import UsageError
 from bench.faults.notation import format_fault
 from bench.tune import Choice, Constraint, Objective, Study

@@ -7,7 +7,8 @@ import pytest
 
 from bench.errors import UsageError
 from bench.provenance import ROOT
-from bench.tune.options import TuneOptions, check, resolve, unused
+from bench.tune import TuneOptions
+from bench.tune.options import check, resolve, unused
 from bench.tune.scripts import load
 
 ELECTION, SWIM = "consensus-algorithms/tune_election", "failure-detection/tune_detectors_swim"

@@ -10,11 +10,11 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from bench.cli.tune_target import chosen
 from click.testing import CliRunner
 
 import bench
 from bench.cli import main
-from bench.cli.tune_target import chosen
 from bench.errors import UsageError
 from bench.sweep.published import Published
 from bench.tune import Real, Study, TuneOptions, Whole

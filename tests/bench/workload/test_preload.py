@@ -10,7 +10,6 @@ import pytest
 
 import bench
 from bench.assessment.assess import assess
-from bench.spec.command import command_of
 from bench.errors import UsageError
 from bench.history import NIL, OK
 from bench.history.history import READ, WRITE
@@ -19,6 +18,7 @@ from bench.hunt.shrink.explicit import explicit
 from bench.report.plotting.courses import course_of
 from bench.report.sentences.setup import operations_text
 from bench.run import run_trial
+from bench.spec.command import command_of
 from bench.trial import Result
 from bench.trial.mutation import load_family
 from bench.trial.record import RunRecord

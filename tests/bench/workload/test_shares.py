@@ -8,12 +8,12 @@ from typing import Any
 import msgspec
 import numpy as np
 import pytest
+from bench.cli.axes import Subject
 
 import bench
-from bench.cli.axes import Subject
-from bench.spec.command import command_of
 from bench.errors import UsageError
 from bench.history.history import READ
+from bench.spec.command import command_of
 from bench.summary.metrics import measure
 from bench.trial.mutation import load_family
 from bench.units import parse_size

@@ -5,12 +5,12 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
+from bench.cli.axes import Subject
 from msgspec.structs import replace
 
 import bench
-from bench.cli.axes import Subject
-from bench.spec.input_notes import input_notes
 from bench.errors import UsageError
+from bench.spec.input_notes import input_notes
 from bench.workload.spec import Workload
 
 SHOP = """# The catalogue of a shop, für Tests

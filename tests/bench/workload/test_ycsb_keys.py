@@ -9,11 +9,11 @@ from typing import Any
 import pytest
 
 import bench
-from bench.spec.command import command_of
 from bench.errors import UsageError
 from bench.history.history import READ, WRITE
 from bench.report.sentences.setup import operations_text
 from bench.run import run_trial
+from bench.spec.command import command_of
 from bench.workload.choosing import key_chooser
 from bench.workload.spec import Workload
 

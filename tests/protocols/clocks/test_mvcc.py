@@ -6,9 +6,8 @@ from collections import Counter
 from typing import Any
 
 import pytest
-
 from bench.cli.build import RunOptions, build_trial
-from bench.single.summary import verdict_line
+
 from bench.errors import UsageError
 from bench.faults.nemesis import GENERAL
 from bench.faults.notation import parse_fault
@@ -16,6 +15,7 @@ from bench.faults.spec import ClockJump
 from bench.network import Constant, Exponential, Network
 from bench.report.sentences.protocol_metrics import matters
 from bench.run import run_trial
+from bench.single.summary import verdict_line
 from bench.trial import Result, Trial
 from bench.trial.mutation import find_mutant
 from bench.trial.promises import failed

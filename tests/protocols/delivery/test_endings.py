@@ -6,10 +6,10 @@ from typing import Any
 
 import pytest
 
-from bench.single.summary import verdict_line
 from bench.network import Constant, Network
 from bench.run import prepare, run_trial
 from bench.runtime.sim.run import Simulation
+from bench.single.summary import verdict_line
 from bench.trial import Result, Trial
 from bench.trial.torture import torture
 from bench.workload.spec import Call, Workload

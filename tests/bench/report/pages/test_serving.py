@@ -13,11 +13,11 @@ from pathlib import Path
 import msgspec
 import pytest
 
-from bench.spec.command import command_of
 from bench.cli.report import load
 from bench.errors import UsageError
 from bench.report.pages import index
 from bench.report.pages.serving import Server, Site
+from bench.spec.command import command_of
 from bench.sweep import RunFolder
 from bench.trial import Trial
 

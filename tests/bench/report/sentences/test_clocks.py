@@ -9,9 +9,9 @@ import msgspec
 import pytest
 from rich.console import Console
 
-from bench.single.summary import print_summary
 from bench.report import render
 from bench.report.sentences.clocks import clock_table, power_sentence
+from bench.single.summary import print_summary
 from bench.sweep import Row
 from bench.trial import Bias, ClockReport, HostClock, Result, Trial
 

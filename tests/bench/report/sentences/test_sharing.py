@@ -9,11 +9,11 @@ from typing import Any
 import msgspec
 from rich.console import Console
 
-from bench.single.summary import print_summary
 from bench.compare import Side, compare
 from bench.report.pages.first_screen import opening
 from bench.report.render import single
 from bench.report.sentences.sharing import shared_cores
+from bench.single.summary import print_summary
 from bench.sweep import Description, Row, SweepResult
 from bench.trial import Bias, MachineBias, Result, Trial
 from bench.trial.harness import Cpus

@@ -7,15 +7,15 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from bench.cli.build import build_trial
 
 from bench import provenance
 from bench.cli import maelstrom
-from bench.cli.build import build_trial
-from bench.spec.command import command_of, same_trial
 from bench.errors import UsageError
 from bench.report.sentences.protocol_metrics import matters
 from bench.run import prepare
 from bench.runtime.ray.node.child import Child
+from bench.spec.command import command_of, same_trial
 from bench.trial import claims, consistency
 from bench.trial.programs import server_names
 from tests.bench.cli.test_build import options_of

@@ -13,7 +13,6 @@ import pytest
 
 import bench
 from bench.assessment.bias import doubts
-from bench.single.violation import print_violation
 from bench.console import Console
 from bench.errors import UsageError
 from bench.history import HistoryBuilder
@@ -27,6 +26,7 @@ from bench.runtime.maelstrom.lines import Line, line_of
 from bench.runtime.ray.driver import messages
 from bench.runtime.ray.links.codec import encode_entries
 from bench.runtime.ray.node.tap import ARRIVED, FULL, LOST, SENT
+from bench.single.violation import print_violation
 from bench.subject import subject_of
 from bench.trial.messages import STORED, as_text, read_recording
 from bench.trial.record import Recording, RunRecord

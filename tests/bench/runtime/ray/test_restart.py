@@ -7,9 +7,8 @@ import signal
 from typing import Any
 
 import pytest
-
 from bench.cli.build import RunOptions, build_trial
-from bench.spec.command import command_of
+
 from bench.errors import HarnessError, UsageError
 from bench.faults.spec import Crash, PowerLoss
 from bench.run import run_trial
@@ -17,6 +16,7 @@ from bench.runtime.ray.driver import supervisor
 from bench.runtime.ray.driver.faults import BY_RAY
 from bench.runtime.ray.driver.session import RaySession
 from bench.runtime.ray.workers.worker import Worker
+from bench.spec.command import command_of
 from bench.trial import Trial
 from bench.workload.spec import Workload
 from tests.bench.runtime.ray.test_live import alive, gone

@@ -9,10 +9,10 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from bench.cli.build import RunOptions
 
 import bench
 from bench.assessment.assess import assess
-from bench.cli.build import RunOptions
 from bench.cli.systems import for_system
 from bench.errors import HarnessError, UsageError
 from bench.faults.notation import parse_fault

@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 
 from bench import make_trial, run_sweep, run_trial
-from bench.single.summary import closing_line
 from bench.errors import UsageError
+from bench.single.summary import closing_line
 from bench.systems.processes import obstacles
 from bench.systems.registry import description_of
 from bench.trial.harness import PROXY

@@ -11,11 +11,11 @@ import msgspec
 import pytest
 
 import bench
-from bench.spec.command import command_of
 from bench.errors import UsageError
 from bench.faults.notation import format_fault, parse_fault
 from bench.faults.spec import Crash, Pause
 from bench.run import prepare
+from bench.spec.command import command_of
 from bench.sweep import Sweep
 from bench.systems.processes import disks
 from bench.systems.registry import description_of
