@@ -119,6 +119,7 @@ def _cells(results: Sequence[SweepResult]) -> list[_Cell]:
         for skipped in result.description.skipped if own else ():
             cells.append(_Cell(number, dict(skipped.point), own[-1].origin, refusal=skipped.reason))
         earlier += len(sittings)
+    _spell_alike(cells)
     return cells
 
 

@@ -40,7 +40,7 @@ def test_the_command_of_a_trial_is_asked_nothing() -> None:
     trial = Trial(protocol="raft", params={"election_timeout_s": (150.0, 300.0), "retry_s": 0.5})
     command = command_of(trial)
     assert "election_timeout_s=150s..300s" in command and "retry_s=0.5" in command
-    check_units(load("raft"), ["election_timeout_s=150s..300s"])
+    check_units(load("raft"), "election_timeout_s", "150s..300s")
 
 
 def test_one_thing_is_not_several() -> None:

@@ -12,13 +12,13 @@ from typing import Any
 
 import msgspec
 import numpy as np
-from bench.python.values import as_typed
 
 import bench
 from bench.errors import UsageError
 from bench.history import OK
 from bench.results.store import flat
 from bench.run import run_trial
+from bench.spec.trial_options import TrialOptions
 from protocols.registry import MODULES, load
 
 FAULTS = (
@@ -81,11 +81,8 @@ class Seen:
         return any(word in str(self.options.get("fault")) for word in words)
 
     def command(self) -> str:
-        words = ["bench", "run", self.options["protocol"]]
-        for name, value in self.options.items():
-            for each in as_typed(name, value) if name in ("param", "fault") else [value] * (name != "protocol"):
-                words += [f"--{name}", str(each)]
-        return shlex.join(words)
+        given = {name: value for name, value in self.options.items() if name != "protocol"}
+        return shlex.join(["bench", "run", self.options["protocol"], *TrialOptions.read(given).words()])
 
 
 @dataclass

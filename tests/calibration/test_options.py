@@ -2,15 +2,12 @@
 
 from __future__ import annotations
 
-from dataclasses import fields
 from functools import cache
 from pathlib import Path
 from typing import Any
 
 import msgspec
 import pytest
-from bench.cli.axes import Subject
-from bench.cli.build import RunOptions
 
 import bench
 from bench import plugins
@@ -19,12 +16,14 @@ from bench.report.sentences.schedule import remarks
 from bench.report.sentences.setup import asked, differing_loads
 from bench.run import run_trial
 from bench.runtime.ignored import Setup, warnings_for
+from bench.spec.trial_options import TrialOptions
 from bench.subject import subject_of
 from bench.trial import Result, Trial
 from bench.workload.loads import make_load
 from bench.workload.registry import KINDS
 from protocols.node import Info
 from tests.bench.runtime.test_ignored import OPTIONS
+from tests.bench.spec.describing import cell_trial
 
 from .systems import run
 
@@ -82,7 +81,7 @@ def plain() -> Result:
 
 
 def test_every_option_has_a_case() -> None:
-    assert SIMULATED.keys() == {each.name for each in fields(RunOptions)} - {"protocol"}
+    assert SIMULATED.keys() == TrialOptions.declared().keys()
 
 
 @pytest.mark.parametrize("name", sorted(SIMULATED.keys() - NOT_IN_A_RESULT.keys()))
@@ -145,7 +144,7 @@ def test_regions_overrule_the_latency_of_clients_and_say_so() -> None:
 
 
 def table(*protocols: str, **options: Any) -> list[Trial]:
-    return [Subject(protocols, options, "sim").trial(protocol=each) for each in protocols]
+    return [cell_trial(protocols, options, "sim", protocol=each) for each in protocols]
 
 
 def test_protocols_in_one_table_get_what_all_of_them_serve() -> None:

@@ -50,7 +50,8 @@ def test_the_script_of_the_timeouts_has_the_trials_of_the_demo(monkeypatch: pyte
     (demo,) = (line for block in blocks(ROOT / "README.md") for line in commands(block) if "--budget 120" in line)
     trials = []
     monkeypatch.setattr(
-        "bench.sweep.execute", lambda sweep, how, *_: trials.append([each.template for each in sweep.chosen(how)])
+        "bench.sweep.script_command.execute",
+        lambda sweep, how, *_: trials.append([each.template for each in sweep.chosen(how)]),
     )
     for arguments in (shlex.split(demo)[1:], ["sweep", "cluster/timeouts"]):
         CliRunner().invoke(main, arguments, catch_exceptions=False)

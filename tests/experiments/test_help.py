@@ -7,9 +7,6 @@ import runpy
 from pathlib import Path
 
 import pytest
-from bench.sweep.command import parse
-
-from tests.experiments.small import script
 
 SCRIPTS = sorted(path for path in Path("experiments").glob("*/*.py") if not path.name.startswith("ask_"))
 OPTION = re.compile(r"^ {2}(-\S.*)$")
@@ -62,14 +59,3 @@ def test_help_explains_every_option(
     valued = {name: words for name, words in found.items() if " " in name and not name.startswith("-h,")}
     untold = [name for name, words in valued.items() if "default: " not in words]
     assert not untold, "options that take a value and do not say what it is if they are not given"
-
-
-def test_former_options_of_the_comparison_with_serf_are_understood(capsys: pytest.CaptureFixture[str]) -> None:
-    former = ["--agents", "3", "--kills", "2", "--seeds", "5", "--dry-run", "system=swim,serf"]
-    sweep = script("failure-detection/serf_peer").sweep
-    options = parse(sweep, former)
-    assert (options.live, options.seeds) == (2, 5)
-    cells = sweep.cells(options.overrides)
-    assert [(cell.template.nodes, cell.of(5)) for cell in cells] == [(3, 5), (3, 0)]
-    assert sweep.main(["--agents", "1", "--dry-run"]) == 2
-    assert "members 1 is out of range: at least 2" in capsys.readouterr().err

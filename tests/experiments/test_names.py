@@ -6,7 +6,8 @@ import pytest
 
 from bench.errors import UsageError
 from bench.results.grid import resolve
-from bench.sweep.scripts import Script, discover, load
+from bench.sweep import load
+from bench.sweep.scripts import Script, discover
 
 
 @pytest.mark.parametrize("script", discover(), ids=lambda script: script.name)

@@ -2,9 +2,10 @@ import pytest
 from click.testing import CliRunner
 
 from bench.checkers.verdict import Verdict
-from bench.cli import execute, hunt, main, run_several, violation
+from bench.cli import execute, hunt, main, run_several
 from bench.execution.pools import Here
 from bench.history import HistoryBuilder
+from bench.single import violation
 from bench.trial import Latency, Messages, Operations, Recovery, Result
 from bench.trial.record import RunRecord
 

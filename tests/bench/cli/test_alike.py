@@ -3,13 +3,11 @@
 from __future__ import annotations
 
 import shlex
+from functools import partial
 from pathlib import Path
 from typing import Any
 
 import pytest
-from bench.cli.axes import Subject
-from bench.cli.protocol_study import study_of
-from bench.cli.variants import variants_of
 from click.testing import CliRunner
 
 import bench
@@ -21,16 +19,17 @@ from bench.report.sentences.conclusions import answer
 from bench.results.variables import variables
 from bench.run import prepare
 from bench.spec.command import command_of
+from bench.sweep import Options
 from bench.trial.client_timers import with_equal_timers
 from bench.trial.mutation import load_family
 from bench.trial.regions import client_regions
+from tests.bench.spec.describing import cell_trial, protocol_study, protocol_sweep
 
 QUICK: dict[str, Any] = {"runtime": "sim", "jobs": 1, "seeds": 3, "rate": 50, "duration": 1, "invariants": False}
 
 
 def clients_of(*protocols: str, runtime: str = "sim", **options: Any) -> list[Any]:
-    subject = Subject(protocols, options, runtime)
-    return [prepare(subject.trial(protocol=each))[2] for each in protocols]
+    return [prepare(cell_trial(protocols, options, runtime, protocol=each))[2] for each in protocols]
 
 
 @pytest.fixture
@@ -48,7 +47,7 @@ def test_clients_get_the_largest_default_timers(runtime: str) -> None:
 
 
 def test_timers_stay_for_one_protocol_and_where_they_are_given() -> None:
-    assert Subject(("chain",), {}, "sim").trial() == bench.make_trial("chain")
+    assert cell_trial(("chain",), {}, "sim") == bench.make_trial("chain")
     assert [each.retry_s for each in clients_of("raft", "chain", param=("retry_s=50ms",))] == [0.05, 0.05]
 
 
@@ -68,17 +67,16 @@ def test_a_servers_timer_of_the_same_name_stays() -> None:
 
 def test_clients_stay_in_their_regions_when_the_servers_change() -> None:
     options = {"network": "ec2-2013", "clients": 2}
-    swept = Subject(("raft",), options, "sim")
-    labelled = variants_of(["large: raft nodes=7"], ["raft"])
-    varied = Subject(("raft", "large"), options, "sim", variants=labelled)
-    study = study_of(["raft"], ["raft"], ["nodes=3..7"], options, "sim")
-    trials = [each for nodes in (3, 5, 7) for each in (swept.trial(nodes=nodes), study.build({"nodes": nodes}, 1))]
-    trials += [varied.trial(protocol=each) for each in varied.protocols]
+    swept = partial(cell_trial, ["raft"], options, "sim")
+    varied, _ = protocol_sweep(["raft"], {}, options, Options(runtime="sim"), ["large: raft nodes=7"])
+    study = protocol_study(["raft"], ["nodes=3..7"], options, runtime="sim")[0]
+    trials = [each for nodes in (3, 5, 7) for each in (swept(nodes=nodes), study.build({"nodes": nodes}, 1))]
+    trials += [cell.template for cell in varied.cells()]
     assert set(map(client_regions, trials)) == {("VA", "OR")}
     # Joined sweeps would otherwise take them for different networks.
     assert len({(each["network"], each["client_regions"]) for each in map(variables, trials)}) == 1
-    assert client_regions(swept.trial()) == client_regions(bench.make_trial("raft", **options)) == ("EU", "JP")
-    assert swept.trial(nodes=5) == bench.make_trial("raft", nodes=5, **options)
+    assert client_regions(swept()) == client_regions(bench.make_trial("raft", **options)) == ("EU", "JP")
+    assert swept(nodes=5) == bench.make_trial("raft", nodes=5, **options)
 
 
 @pytest.mark.parametrize(
@@ -185,9 +183,9 @@ def test_the_answer_counts_them(tmp_path: Path) -> None:
 def test_a_model_gets_reliable_links_beside_tcp(
     names: tuple[str, ...], options: dict[str, Any], reliable: bool
 ) -> None:
-    trial = Subject(names, options).trial(protocol=names[0])
+    trial = cell_trial(names, options, protocol=names[0])
     assert bool(trial.network.reliable) == ("--reliable" in command_of(trial)) == reliable
-    assert Subject(names, options).trial(protocol=names[1]).network == trial.network
+    assert cell_trial(names, options, protocol=names[1]).network == trial.network
 
 
 @pytest.mark.parametrize(

@@ -7,8 +7,6 @@ import sys
 from pathlib import Path
 
 import pytest
-from bench.cli.axes import Subject
-from bench.cli.sweep_from_arguments import protocol_sweep
 
 from bench import load, make_trial, run_sweep
 from bench.errors import UsageError
@@ -16,7 +14,9 @@ from bench.faults.notation import format_fault
 from bench.report.sentences.recommendation import recommendation
 from bench.results.own import IDENTITY
 from bench.results.store import RunFolder, metrics
+from bench.spec.vocabulary import Vocabulary
 from bench.sweep import Options, Sweep, summarize
+from tests.bench.spec.describing import protocol_sweep
 
 QUICK = shlex.split("--runtime sim --seeds 1 --jobs 1 --rate 100 --duration 0.3")
 SLOW = "slow-link {who} by {delay} at 100ms for 100ms"
@@ -129,10 +129,9 @@ def test_a_size_that_one_protocol_refuses_is_still_tried_with_the_other():
 
 
 def test_no_column_option_or_parameter_displaces_a_placeholder():
-    subject = Subject(("raft",))
-    options = list(subject.varied)
+    vocabulary = Vocabulary({"raft": "raft"})
     expected = cells(["raft"], {}, fault=("crash n1 at 1s",))[0].template
-    for column in {*metrics(), *options, *subject.parameters} - set(IDENTITY):
+    for column in {*metrics(), *vocabulary.options, *vocabulary.parameters} - set(IDENTITY):
         for name in {column, column.removesuffix("_s")}:
             (cell,) = cells(["raft"], {name: "1s"}, fault=(f"crash n1 at {{{name}}}",))
             assert cell.template == expected, name

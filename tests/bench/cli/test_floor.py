@@ -4,6 +4,7 @@ import sys
 import pytest
 
 from bench import errors
+from tests.bench.spec.describing import trial_of_run
 
 
 def test_it_is_printed(bench, monkeypatch):
@@ -51,8 +52,6 @@ def test_it_is_printed(bench, monkeypatch):
 def test_what_is_saved_calibrates_a_simulation(bench, monkeypatch, tmp_path):
     from types import ModuleType
 
-    from bench.cli.build import RunOptions, build_trial
-
     from bench.trial import Floor, ServiceTimes
 
     monkeypatch.chdir(tmp_path)
@@ -65,9 +64,9 @@ def test_what_is_saved_calibrates_a_simulation(bench, monkeypatch, tmp_path):
     )
     monkeypatch.setitem(sys.modules, "bench.runtime.ray.driver.floor", fake)
     assert "kept in results/local/floor.json" in bench("floor", "--save").stdout
-    trial = build_trial(RunOptions(protocol="raft", service="calibrated"))
+    trial = trial_of_run("raft", service="calibrated")
     assert trial.service == ServiceTimes(message=50_000, wakeup=0, fsync=300_000)
-    assert trial.key("code") != build_trial(RunOptions(protocol="raft", service="default")).key("code")
+    assert trial.key("code") != trial_of_run("raft", service="default").key("code")
     live = bench("run", "raft", "--runtime", "ray", "--service", "calibrated")
     assert live.exit_code == errors.EXIT_USAGE
     assert "--service applies only to simulated trials" in live.stderr

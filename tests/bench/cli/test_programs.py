@@ -11,23 +11,24 @@ from itertools import pairwise
 from pathlib import Path
 
 import pytest
-from bench.cli.axes import Subject
-from bench.cli.build import RunOptions, build_trial
 from click.testing import CliRunner
 
 import bench
 from bench.bundle import programs
 from bench.cli import maelstrom, main
-from bench.cli.run_several import trials
 from bench.errors import UsageError
 from bench.execution.worker import ENTRY, bundle_of
+from bench.hidden import hide
 from bench.network.latency import Constant, Uniform
 from bench.spec.command import command_of, same_trial
+from bench.spec.experiment import Experiment
+from bench.spec.resolving import trial_of, trials_of
+from bench.spec.vocabulary import Vocabulary
 from bench.trial import Trial
 from bench.trial.programs import server_names
 from tests.bench.runtime.maelstrom.test_programs import BROKEN, NODE
-
-from .test_build import options_of
+from tests.bench.spec.describing import cell_trial, run_options
+from tests.bench.spec.test_build import options_of
 
 MS = 1_000_000
 
@@ -40,7 +41,7 @@ def _folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 
 def of_maelstrom(line: str) -> Trial:
     given = maelstrom.command.make_context("maelstrom", shlex.split(f"test --bin node {line}")).params
-    return build_trial(maelstrom.options_of(given, 1))
+    return trial_of(maelstrom.options_of(given, 1))
 
 
 def test_maelstroms_defaults() -> None:
@@ -61,7 +62,7 @@ def test_a_command_of_maelstroms_tutorial_and_the_run_that_repeats_it() -> None:
     assert (trial.liveness, trial.derives_liveness) == (10_000 * MS, False)
     assert all(one.at + one.length <= other.at + MS for one, other in pairwise(trial.faults))
     again = options_of(command_of(trial).replace("bench run", "bench run program"))
-    assert same_trial(build_trial(again), trial)
+    assert same_trial(trial_of(again), trial)
 
 
 @pytest.mark.parametrize(
@@ -100,17 +101,17 @@ def test_what_cannot_apply_is_refused_in_one_sentence(line: str, says: str) -> N
 
 
 def test_axes_reach_the_arguments_and_the_environment() -> None:
-    subject = Subject(("program",), {"bin": "node", "args": "-t {timeout}ms", "env": ("A=1",)})
+    options = {"bin": "node", "args": "-t {timeout}ms", "env": ("A=1",)}
     typed = {"arg.timeout": "15", "arg.x-y": "007", "env.B": "1.0"}
-    point = {name: subject.value(name, text) for name, text in typed.items()}
+    point = {name: Vocabulary({"program": "program"}).label(name, text) for name, text in typed.items()}
     assert list(point.values()) == [15, "007", 1.0]
-    params = subject.trial(**point).params
-    assert (params["args"], params["env"]) == ("-t 15ms --x-y=007", "A=1 B=1.0")
+    params = cell_trial(["program"], options, **point).params
+    assert (params["args"], params["env"]) == ("-t 15ms --x-y=007", f"{hide('A=1')} B=1.0")
 
 
 def test_all_rows_of_a_table_have_the_same_clients() -> None:
-    given = vars(RunOptions(protocol="", bin="node", workload="lin-kv", latency="2ms", nemesis="general"))
-    raft, etcd, program = rows = trials(["raft", "etcd", "program"], given)
+    given = run_options("", bin="node", workload="lin-kv", latency="2ms", nemesis="general")
+    raft, etcd, program = rows = trials_of(Experiment.single(["raft", "etcd", "program"], given))
     assert len({(each.runtime, each.workload, each.network, each.nemesis, each.duration) for each in rows}) == 1
     timeouts = raft.params["operation_timeout_s"], raft.params["retry_s"], etcd.params["request_timeout_s"]
     assert set(timeouts) == {program.params["request_timeout_s"]}

@@ -2,7 +2,6 @@ import json
 
 import msgspec
 import pytest
-from bench.cli.build import RunOptions, build_trial
 
 from bench.cli import execute, hunt
 from bench.errors import HarnessError
@@ -11,6 +10,7 @@ from bench.execution.pools import Here
 from bench.faults.spec import FaultRecord
 from bench.trial import Bias, Floor, Latency, Operations, Trial
 from tests.bench.cli.conftest import HASH, outcome_of
+from tests.bench.spec.describing import run_options, trial_of_run
 
 
 class Board(Executor):
@@ -296,7 +296,7 @@ class TestEndings:
 
 
 class TestHunt:
-    OPTIONS = RunOptions(protocol="raft", mutant="double-vote")
+    OPTIONS = run_options("raft", mutant="double-vote")
 
     @pytest.fixture(autouse=True)
     def no_seed_is_noted(self, monkeypatch):
@@ -329,10 +329,10 @@ class TestHunt:
 
     def test_a_bare_mutant_meets_the_full_nemesis(self):
         found = self.hunt(Board(lambda seed, trial: outcome_of(trial, "invalid")))
-        assert found.trial == build_trial(RunOptions(protocol="raft", mutant="double-vote", torture=True, seed=1))
+        assert found.trial == trial_of_run("raft", mutant="double-vote", torture=True, seed=1)
 
     def test_other_options_keep_their_trial(self):
-        options = RunOptions(protocol="raft", mutant="double-vote", rate=50.0)
+        options = run_options("raft", mutant="double-vote", rate=50.0)
         trial = self.hunt(Board(lambda seed, trial: outcome_of(trial, "invalid")), options).trial
         assert (trial.workload.rate, trial.nodes) == (50.0, 3)
         assert trial.nemesis is not None
@@ -346,9 +346,9 @@ class TestHunt:
 
     def test_when_it_is_wanted(self):
         assert hunt.wanted(self.OPTIONS)
-        assert not hunt.wanted(RunOptions(protocol="raft", mutant="double-vote", seed=1))
-        assert not hunt.wanted(RunOptions(protocol="raft", mutant="double-vote", runtime="ray"))
-        assert not hunt.wanted(RunOptions(protocol="raft"))
+        assert not hunt.wanted(run_options("raft", mutant="double-vote", seed=1))
+        assert not hunt.wanted(run_options("raft", mutant="double-vote", runtime="ray"))
+        assert not hunt.wanted(run_options("raft"))
 
     def test_the_command_says_how_many_seeds_it_took(self, bench, runs):
         runs.answer = lambda trial: outcome_of(trial, "invalid" if trial.seed == 3 else "valid")

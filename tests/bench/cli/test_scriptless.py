@@ -6,20 +6,15 @@ import re
 import shlex
 from pathlib import Path
 
-import click
 import pytest
-from bench.cli.axes import VARIED, Subject
-from bench.cli.sweep_from_arguments import protocol_sweep
-from bench.cli.trial_options import OPTIONS
 
 from bench import load, make_trial, run_sweep
-from bench.cli import run_options
-from bench.options import NUMBER
 from bench.refresh.stale import examine
 from bench.report.benchmark.conditions import facts
 from bench.summary.cells import groups_of
 from bench.sweep import Options, Sweep
 from bench.sweep.published import Published
+from tests.bench.spec.describing import cell_trial, protocol_sweep
 
 QUICK = shlex.split("--runtime sim --seeds 1 --jobs 1 --rate 100 --duration 0.3")
 
@@ -44,14 +39,6 @@ def test_a_cell_is_the_trial_that_bench_run_would_run():
     )
 
 
-def test_every_numeric_option_of_load_and_network_is_an_axis():
-    for name, option in OPTIONS.items():
-        if option.section in (run_options.LOAD, run_options.NETWORK) and (
-            option.type in (click.INT, NUMBER) or option.metavar in ("TIME", "LATENCY")
-        ):
-            assert name in VARIED
-
-
 def test_a_parameter_applies_to_the_protocols_that_have_it():
     found = cells(["raft", "abd", "etcd"], {"election_timeout_s": "1s,2s"})
     assert [(cell.template.protocol, cell.template.params.get("election_timeout_s")) for cell in found] == [
@@ -65,7 +52,7 @@ def test_a_parameter_applies_to_the_protocols_that_have_it():
 
 
 def test_an_option_with_the_name_of_a_parameter_stays_reachable():
-    trial = Subject(("joins",), {"distribution": "zipfian"}).trial(**{"skew": 0.5, "load.skew": 1.5})
+    trial = cell_trial(("joins",), {"distribution": "zipfian"}, **{"skew": 0.5, "load.skew": 1.5})
     assert (trial.params["skew"], trial.workload.skew) == (0.5, 1.5)
 
 

@@ -8,17 +8,18 @@ from pathlib import Path
 
 import numpy as np
 import pytest
-from bench.cli.sweep_from_arguments import protocol_sweep
-from bench.sweep.origin import settled
 
 from bench import run_sweep
 from bench.errors import UsageError
 from bench.refresh.stale import examine
 from bench.report.render import kept_in
+from bench.spec.command_lines import parse_study, parse_sweep
 from bench.sweep import Options, Sweep, SweepResult, Threshold, load
+from bench.sweep.described import settled
 from bench.sweep.published import Published
-from bench.tune import Study, StudyResult, TuneOptions
+from bench.tune import Study, StudyResult, TuneOptions, described
 from bench.tune.options import resolve
+from tests.bench.spec.describing import protocol_sweep
 
 SCRIPT = '''"""What does a larger
 cluster cost?
@@ -38,9 +39,9 @@ def script(arguments: str = SMALL) -> str:
     return "sizes.py"
 
 
-def command(sweep: Sweep, line: str = "", **options) -> str:
+def command(sweep: Sweep, line: str = "") -> str:
     """The command without a script that this one, with these overrides, stands for."""
-    return settled(sweep, Options(overrides=shlex.split(line), **options))[0].command.removeprefix("bench sweep ")
+    return settled(sweep, parse_sweep(shlex.split(line)))[0].command.removeprefix("bench sweep ")
 
 
 def test_its_trials_are_those_of_the_command_with_equal_timers_and_a_ring_per_seed():
@@ -85,7 +86,7 @@ def test_what_a_command_line_names_replaces_the_scripts_own(line, expected):
 def test_other_faults_take_the_axes_of_their_placeholders_along():
     sweep = Sweep.of("raft", {"delay": ["1ms", "5ms"]}, fault=SLOW)
     assert command(sweep, "delay_s=2ms") == f"raft delay_s=2ms --fault '{SLOW}'"
-    assert command(sweep, faults=["crash n1 at 1s"]) == "raft --fault 'crash n1 at 1s'"
+    assert command(sweep, "--fault 'crash n1 at 1s'") == "raft --fault 'crash n1 at 1s'"
     assert command(sweep, "'fault=none,crash n1 at 1s'") == "raft 'fault=none,crash n1 at 1s'"
 
 
@@ -139,7 +140,7 @@ def test_a_race_can_be_turned_off():
 
 def test_what_is_set_afterwards_survives_an_override():
     bound = [Threshold("p99_s", at_most=1)]
-    sweep, _ = settled(replace(Sweep.of("raft"), thresholds=bound), Options(overrides=["nodes=3,5"]))
+    sweep, _ = settled(replace(Sweep.of("raft"), thresholds=bound), parse_sweep(["nodes=3,5"]))
     assert (sweep.thresholds, sweep.question) == (bound, "How does raft perform by nodes?")
 
 
@@ -149,14 +150,14 @@ def test_what_is_set_afterwards_survives_an_override():
         ('latancy="2ms"', "unknown argument 'latancy': did you mean 'latency'?"),
         ("pre_vote=False", "write param={'pre_vote': False}"),
         ('latency="20"', ": latency '20' has no unit"),
-        ('rate="many"', "rate=many is invalid"),
+        ('rate="many"', "rate='many' is invalid"),
         ("keys=[1, 2]", "put {'keys': [1, 2]} into the second argument"),
-        ("seeds=-1", "seeds=-1 is out of range"),
-        ('want="p98"', "unknown metric in want 'p98'"),
-        ('show="p98"', "unknown metric in show 'p98'"),
-        ('decide="yes"', "decide='yes' is invalid: give True or False"),
+        ("seeds=-1", "seeds -1 is out of range"),
+        ('want="p98"', "unknown metric in --want 'p98'"),
+        ('show="p98"', "unknown metric in --show 'p98'"),
+        ('decide="soon"', "decide='soon' is invalid: give true or false"),
         ('out="here"', "give --out to the command"),
-        ("nodes=7", "nodes is given twice: leave out the axis or the option nodes"),
+        ("nodes=7", "nodes is given twice: leave out the axis or the option"),
         ('plots=[{}, {"x": "node"}]', "plots[1]: unknown axis or metric 'node': did you mean 'nodes'?"),
         ('plots=[{"y_scale": "lg"}]', "plots[0]: unknown y_scale 'lg'"),
         ('plots=[{"where": {"nodes": 4}}]', "plots[0]: unknown value of nodes '4'"),
@@ -214,10 +215,12 @@ def test_a_script_may_declare_its_own_protocol(bench):
 
 def test_a_study_is_that_of_the_command_and_takes_its_overrides():
     study = Study.of("raft", {"max_entries": (1, 64)}, across={"latency": ["1ms", "5ms"]}, rate=100, candidates=8)
-    assert study.command == "raft max_entries=1..64 --duration 2s --rate 100 --across latency=1ms,5ms"
-    changed = resolve(study, TuneOptions(settings=["max_entries=2..4", "--latency", "3ms"], runtime="sim"))
-    assert changed.command == "raft max_entries=2..4 --duration 2s --rate 100 --latency 3ms"
-    assert (study.runtime, changed.runtime, changed.candidates) == ("ray", "sim", 8)
+    own = resolve(study, TuneOptions())
+    assert own.command == "raft max_entries=1..64 --duration 2 --rate 100 --across latency=1ms,5ms"
+    given = parse_study(["max_entries=2..4", "--latency", "3ms", "--runtime", "sim"])
+    changed = resolve(*described.settled(study, given))
+    assert changed.command == "raft max_entries=2..4 --duration 2 --rate 100 --latency 3ms"
+    assert (own.runtime, changed.runtime, changed.candidates) == ("ray", "sim", 8)
     with pytest.raises(UsageError, match="unknown argument 'candidate': did you mean 'candidates'"):
         Study.of("raft", {"max_entries": (1, 64)}, candidate=8)
 

@@ -8,10 +8,11 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from bench.cli.build import RunOptions
 from click.testing import Result
 
-from bench.cli.run_several import trials
+from bench.spec.experiment import Experiment
+from bench.spec.resolving import trials_of
+from bench.spec.trial_options import TrialOptions
 from bench.trial import Trial
 from tests.bench.cli.conftest import Runs, outcome_of
 
@@ -44,8 +45,7 @@ def test_what_cannot_be_is_refused_before_anything_starts(bench: Bench, words: t
 
 def kinds(*names: str, **given: Any) -> list[tuple[str, ...]]:
     """Of the random faults of each trial."""
-    options = {name: getattr(RunOptions(protocol=""), name) for name in RunOptions.__dataclass_fields__}
-    found: list[Trial] = trials(names, options | given)
+    found: list[Trial] = trials_of(Experiment.single(names, TrialOptions.read(given)))
     assert all(trial.runtime == "ray" for trial in found)
     return [() if trial.nemesis is None else trial.nemesis.kinds for trial in found]
 

@@ -7,7 +7,6 @@ import shlex
 import sys
 
 import pytest
-from bench.cli.sweep_from_arguments import protocol_sweep
 
 from bench import run_sweep
 from bench.errors import UsageError
@@ -18,6 +17,7 @@ from bench.report.tables import table_files
 from bench.results.joined import join
 from bench.results.result import SweepResult
 from bench.sweep import Options, summarize
+from tests.bench.spec.describing import protocol_sweep
 
 PLAIN, BOTH = "plain: raft pre_vote=false check_quorum=false", "PV+CQ: raft pre_vote=true check_quorum=true"
 QUICK = {"runtime": "sim", "seeds": 1, "jobs": 1, "rate": 100, "duration": 0.3}

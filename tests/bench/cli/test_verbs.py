@@ -403,11 +403,11 @@ class TestSweep:
 
     def test_a_script_is_handed_over_with_its_options(self, bench, monkeypatch):
         seen = []
-        monkeypatch.setattr("bench.sweep.execute", lambda *arguments: seen.append(arguments) or 4)
+        monkeypatch.setattr("bench.sweep.script_command.execute", lambda *arguments: seen.append(arguments) or 4)
         done = bench("sweep", "vote_timeout", "nodes=3,5", "--seeds", 9, "--no-live", "--budget", 30, "--dry-run")
         assert done.exit_code == 4
         ((_, options, _, path),) = seen
-        assert (path.stem, options.overrides) == ("vote_timeout", ("nodes=3,5",))
+        assert (path.stem, options.overrides) == ("vote_timeout", ["nodes=3,5"])
         assert (options.seeds, options.live, options.budget_s, options.dry_run) == (9, 0, 30.0, True)
         assert options.plain is None
 

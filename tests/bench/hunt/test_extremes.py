@@ -9,7 +9,6 @@ from random import Random
 import msgspec
 import numpy as np
 import pytest
-from bench.cli.build import RunOptions, build_trial
 
 from bench.errors import UsageError
 from bench.faults.nemesis import generate
@@ -24,6 +23,7 @@ from bench.workload.loads import served_mixes
 from bench.workload.spec import Workload
 from protocols.node import SECOND
 from protocols.registry import MODULES, load
+from tests.bench.spec.describing import trial_of_run
 
 
 def schedule(trial):
@@ -121,7 +121,7 @@ def test_no_extreme_changes_a_field_that_the_caller_has_set():
 
 def test_the_command_line_selects_extremes():
     def trial(extremes, torture=True):
-        return build_trial(RunOptions(protocol="abd", seed=3, torture=torture, extremes=extremes))
+        return trial_of_run("abd", seed=3, torture=torture, extremes=extremes)
 
     assert trial("late,gap") == torture("abd", 3, extremes=("gap", "late"))
     assert command_of(trial("none")) == "bench run abd --torture --extremes none --seed 3"

@@ -6,7 +6,6 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from bench.cli.protocol_study import study_of
 
 import bench
 from bench.refresh.stale import differences
@@ -15,6 +14,7 @@ from bench.results.store import extra
 from bench.run import run_trial
 from bench.sweep import Options, Sweep
 from bench.trial import Result, Trial
+from tests.bench.spec.describing import protocol_study
 
 
 def simulate(protocol: str, *faults: str, **options: Any) -> Result:
@@ -88,7 +88,7 @@ def test_a_stated_service_time_limits_throughput_and_is_stated(tmp_path: Path) -
 
 
 def test_a_study_states_its_service_time() -> None:
-    study = study_of(["ring"], ["ring"], ["vnodes=1..64", "work_s=10ms"], {}, "sim")
+    study = protocol_study(["ring"], ["vnodes=1..64", "work_s=10ms"], {}, runtime="sim")[0]
     assert sum("service time of 10 ms" in each for each in study.stated) == 1
 
 

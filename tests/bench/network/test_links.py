@@ -6,7 +6,6 @@ from pathlib import Path
 
 import msgspec
 import pytest
-from bench.cli.build import RunOptions, build_trial
 
 import bench
 from bench.errors import UsageError
@@ -19,7 +18,8 @@ from bench.network.spec import latency_between
 from bench.report.sentences.setup import placements
 from bench.run import run_trial
 from bench.spec.command import command_of
-from bench.spec.input_notes import input_notes
+from bench.spec.resolving import trial_of
+from tests.bench.spec.describing import notes_about, run_options
 
 MS, US = 1_000_000, 1_000
 LOG = (
@@ -115,7 +115,7 @@ def test_a_log_of_averages_gives_medians_and_its_silent_periods(tmp_path: Path) 
 def test_a_log_that_lacks_a_pair_is_mixed_and_says_so(tmp_path: Path) -> None:
     path = saved(tmp_path, "".join(line for line in LOG.splitlines(keepends=True) if "quito,oslo" not in line))
     assert bench.make_trial("raft", latency=path).network.latency.trace is None
-    assert "pings of 2 links are mixed on every link" in input_notes({"latency": str(path)})[-1]
+    assert "pings of 2 links are mixed on every link" in notes_about({"latency": str(path)})[-1]
     with pytest.raises(UsageError, match="no round trip between quito and oslo: add it, or choose other regions"):
         read_network(path)
 
@@ -133,8 +133,8 @@ def test_a_log_of_one_link_is_still_replayed(tmp_path: Path) -> None:
 
 def test_the_command_of_a_trial_names_the_file_as_it_was_typed(tmp_path: Path) -> None:
     for option, text in (("latency", str(saved(tmp_path, LOG))), ("network", f"{tmp_path}/rtt.csv:oslo+lima")):
-        typed = RunOptions(protocol="raft", **{option: text})
-        assert f"--{option} {text}" in command_of(build_trial(typed), typed)
+        typed = run_options("raft", **{option: text})
+        assert f"--{option} {text}" in command_of(trial_of(typed), typed)
 
 
 def test_regions_of_a_file_are_chosen_in_their_order_and_others_may_have_gaps(tmp_path: Path) -> None:

@@ -7,13 +7,13 @@ from pathlib import Path
 from random import Random
 
 import pytest
-from bench.cli.build import RunOptions, build_trial
 
 from bench.errors import UsageError
 from bench.network.latency import sampler
 from bench.network.measured import quantiles, read_latency, read_network
 from bench.network.telling import told
 from bench.run import run_trial
+from tests.bench.spec.describing import trial_of_run
 
 MS = 1_000_000
 MATRIX = "rtt_ms, eu, us, jp\neu, 0.6, 80, 250\n\nus, , , 150\njp, 252, ,\n"
@@ -156,15 +156,15 @@ def test_the_command_line_takes_them(tmp_path: Path) -> None:
     matrix, trace = tmp_path / "rtt.csv", tmp_path / "trace.csv"
     matrix.write_text(MATRIX)
     trace.write_text("latency_ms\n5\n5\n5\n")
-    trial = build_trial(RunOptions(protocol="raft", network=str(matrix), duration="300ms", rate=50.0))
+    trial = trial_of_run("raft", network=str(matrix), duration="300ms", rate=50.0)
     assert trial.network.regions is not None
-    result, _ = run_trial(build_trial(RunOptions(protocol="raft", latency=str(trace), duration="500ms", rate=100.0)))
+    result, _ = run_trial(trial_of_run("raft", latency=str(trace), duration="500ms", rate=100.0))
     assert result.latency_s.p50 is not None
     assert 0.02 < result.latency_s.p50 < 0.03  # to the leader, to a follower, and back
     with pytest.raises(UsageError, match="there is no file"):
-        build_trial(RunOptions(protocol="raft", network="nowhere.csv"))
+        trial_of_run("raft", network="nowhere.csv")
     with pytest.raises(UsageError, match=r"there is no file .*tt.csv: did you mean .*rtt.csv\?"):
-        build_trial(RunOptions(protocol="raft", network=str(matrix.with_name("tt.csv"))))
+        trial_of_run("raft", network=str(matrix.with_name("tt.csv")))
 
 
 @pytest.mark.parametrize(
@@ -189,9 +189,7 @@ def test_pings_are_no_network(tmp_path: Path) -> None:
 def test_zones_of_a_measured_network_can_be_lost(tmp_path: Path) -> None:
     matrix = tmp_path / "rtt.csv"
     matrix.write_text("from,to,rtt_ms\na,b,2\nb,c,2\na,c,2\n")
-    trial = build_trial(
-        RunOptions(protocol="raft", network=str(matrix), fault=("zone-loss b at 300ms for 200ms",), duration="1")
-    )
+    trial = trial_of_run("raft", network=str(matrix), fault=("zone-loss b at 300ms for 200ms",), duration="1")
     result, record = run_trial(trial)
     assert [fault.targets for fault in record.faults] == [("n2",)]
     assert result.verdict == "valid"

@@ -12,7 +12,7 @@ from bench.advisor.questions.situation import read
 from bench.network.measured import network_of, read_latency, read_network
 from bench.network.telling import told
 from bench.run import run_trial
-from bench.spec.input_notes import input_notes
+from tests.bench.spec.describing import notes_about
 
 MS = 1_000_000
 
@@ -54,14 +54,14 @@ def silent_link(lost: str | None = "") -> str:
     ],
 )
 def test_the_notes_say_it(tmp_path: Path, option: str, text: str, said: str) -> None:
-    assert said in " ".join(input_notes({option: str(saved(tmp_path, text))}))
+    assert said in " ".join(notes_about({option: str(saved(tmp_path, text))}))
 
 
 def test_a_given_loss_replaces_that_of_a_table_and_says_so(tmp_path: Path) -> None:
     path = saved(tmp_path, "from,to,rtt_ms,loss_pct\na,b,70,19")
     assert read_network(path).regions.measured[0][1].loss == pytest.approx(0.1)
     assert bench.make_trial("raft", network=path, loss=0).network.regions.measured[0][1].loss == 0
-    assert "--loss replaces" in input_notes({"network": str(path), "loss": 0})[-1]
+    assert "--loss replaces" in notes_about({"network": str(path), "loss": 0})[-1]
 
 
 def test_a_zero_beside_whole_milliseconds_is_a_short_ping(tmp_path: Path) -> None:
@@ -105,7 +105,7 @@ def test_the_silence_of_one_link_is_an_outage_of_that_link(tmp_path: Path, optio
 def test_an_outage_that_is_drawn_at_random_is_named(tmp_path: Path) -> None:
     options = {"network": str(saved(tmp_path, silent_link())), "trace_order": "random"}
     assert bench.make_trial("raft", **options).network.regions.measured[0][1].trace is None
-    assert "20 pings in a row were lost" in " ".join(input_notes(options))
+    assert "20 pings in a row were lost" in " ".join(notes_about(options))
 
 
 def test_the_question_of_the_leaders_place_states_only_its_own_assumptions(tmp_path: Path) -> None:

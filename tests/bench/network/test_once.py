@@ -10,7 +10,7 @@ import pytest
 import bench
 from bench.network import once, tables
 from bench.network.measured import read_latency
-from bench.spec.input_notes import input_notes
+from tests.bench.spec.describing import notes_about
 
 PINGS = "".join(f"[{1700000000 + at}.0] 64 bytes from db: icmp_seq={at + 1} ttl=60 time=10 ms\n" for at in range(20))
 FILES = [
@@ -26,10 +26,10 @@ def test_further_cells_and_notes_parse_nothing(
 ) -> None:
     (file := tmp_path / "measured.txt").write_text(text)
     options = {option: str(file)}
-    first, notes = bench.make_trial("raft", **options), input_notes(options)
+    first, notes = bench.make_trial("raft", **options), notes_about(options)
     monkeypatch.delattr(tables, "TextFile")  # through which every parser opens its file
     assert bench.make_trial("raft", nodes=5, **options).network == first.network
-    assert input_notes(options) == notes
+    assert notes_about(options) == notes
 
 
 def test_a_file_that_changes_within_a_tick_of_the_clock_is_read_again(tmp_path: Path) -> None:
@@ -46,5 +46,5 @@ def test_a_long_file_is_announced_once(
     monkeypatch.setattr(once, "LONG_BYTES", len(PINGS))
     for name, text in (("short.log", PINGS[:-1]), ("long.log", PINGS)):
         (tmp_path / name).write_text(text)
-        input_notes({"latency": str(tmp_path / name)})
+        notes_about({"latency": str(tmp_path / name)})
     assert capsys.readouterr().err == f"reading {tmp_path / 'long.log'} (0.0 MB)\n"

@@ -10,7 +10,7 @@ import pytest
 from bench.errors import UsageError
 from bench.network.measured import read_latency
 from bench.network.pings import disagreement, read_pings
-from bench.spec.input_notes import input_notes
+from tests.bench.spec.describing import notes_about
 
 
 def linux(answered: Iterable[int], sent: int, received: int) -> list[str]:
@@ -67,7 +67,7 @@ def test_lines_that_were_left_out_are_no_loss_and_the_note_says_so(tmp_path: Pat
     lines = linux([1, 2, 9, 10], 10, 9)
     assert ms(lines) == [1, 2, None, 9, 10]
     (tmp_path / "ping.txt").write_text("\n".join(lines))
-    _, note = input_notes({"latency": str(tmp_path / "ping.txt")})
+    _, note = notes_about({"latency": str(tmp_path / "ping.txt")})
     assert "the totals say that 9 of 10 pings were answered, but the file has the lines of 4" in note
 
 

@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 import pytest
-from bench.cli.build import RunOptions, build_trial
 
 from bench.errors import UsageError
 from bench.faults.targets import zones_of
 from bench.network.presets import ABOUT, EC2_2013, MS, NETWORKS, network, regions
 from bench.run import run_trial
 from bench.spec.command import command_of, same_trial
+from bench.spec.resolving import trial_of
 from bench.trial import Trial
+from tests.bench.spec.describing import run_options, trial_of_run
 
 
 def test_each_is_valid_and_described() -> None:
@@ -51,18 +52,18 @@ def test_five_servers_are_in_five_regions() -> None:
 
 @pytest.mark.parametrize("name", NETWORKS)
 def test_the_command_line_there_and_back(name: str) -> None:
-    options = RunOptions(protocol="raft", network=name, loss=0.01, nodes=5)
-    trial = build_trial(options)
+    options = run_options("raft", network=name, loss=0.01, nodes=5)
+    trial = trial_of(options)
     assert trial.network.loss == 0.01
     words = command_of(trial).split()
     assert words[words.index("--network") + 1] == name
-    again = build_trial(RunOptions(protocol="raft", network=name, loss=0.01, nodes=5, duration="1", seed=1))
+    again = trial_of_run("raft", network=name, loss=0.01, nodes=5, duration="1", seed=1)
     assert same_trial(trial, again)
 
 
 def test_a_name_and_a_latency_exclude_each_other() -> None:
     with pytest.raises(UsageError, match="not both"):
-        build_trial(RunOptions(protocol="raft", network="lan", latency="1ms"))
+        trial_of_run("raft", network="lan", latency="1ms")
 
 
 def test_a_commit_across_regions_takes_the_majority_s_round_trip() -> None:

@@ -8,7 +8,6 @@ from random import Random
 
 import msgspec
 import pytest
-from bench.cli.build import RunOptions, build_trial
 
 from bench.errors import UsageError
 from bench.history import OK
@@ -21,7 +20,9 @@ from bench.run import run_trial
 from bench.runtime.ray.links.inject import Injector
 from bench.runtime.sim.link import Link
 from bench.runtime.sim.machine import Machine
+from bench.spec.resolving import trial_of
 from protocols.node import Node
+from tests.bench.spec.describing import run_options, trial_of_run
 
 MS, SECOND = 1_000_000, 1_000_000_000
 
@@ -223,8 +224,8 @@ def test_a_burst_is_an_outage(tmp_path: Path) -> None:
     path.write_text("second,rtt_ms\n" + "".join(f"{at},{900 if 2 <= at < 6 else 20}\n" for at in range(8)))
 
     def longest_gap_s(order: str) -> float:
-        options = RunOptions(protocol="raft", latency=str(path), duration="8", rate=20.0, trace_order=order)
-        _, record = run_trial(build_trial(options))
+        options = run_options("raft", latency=str(path), duration="8", rate=20.0, trace_order=order)
+        _, record = run_trial(trial_of(options))
         history = record.history
         answered = sorted(history.completed[history.outcome == OK].tolist())
         return max(later - earlier for earlier, later in pairwise(answered)) / SECOND
@@ -236,7 +237,7 @@ def test_a_burst_is_an_outage(tmp_path: Path) -> None:
 def test_operations_that_wait_out_a_burst_do_not_make_it_usual(tmp_path: Path) -> None:
     path = tmp_path / "burst.csv"
     path.write_text("second,rtt_ms\n" + "".join(f"{at},{1200 if 5 <= at < 10 else 20}\n" for at in range(16)))
-    result, _ = run_trial(build_trial(RunOptions(protocol="raft", latency=str(path), duration="16", rate=20.0, seed=4)))
+    result, _ = run_trial(trial_of_run("raft", latency=str(path), duration="16", rate=20.0, seed=4))
     assert result.unavailable_s is not None
     assert 2 < result.unavailable_s < 6
 
@@ -261,15 +262,15 @@ def test_three_of_four_pings(tmp_path: Path, text: str) -> None:
 def test_the_command_line_takes_loss_from_pings_unless_told(tmp_path: Path) -> None:
     path = tmp_path / "ping.txt"
     path.write_text("db : 4 - 6 8\n")
-    network = build_trial(RunOptions(protocol="raft", latency=str(path))).network
+    network = trial_of_run("raft", latency=str(path)).network
     assert loss_of(network.latency) == pytest.approx(0.134, abs=0.001)
     assert "25% of round trips are lost, 13.4% of messages" in next(told(network))
-    asked = build_trial(RunOptions(protocol="raft", latency=str(path), loss=0.01)).network
+    asked = trial_of_run("raft", latency=str(path), loss=0.01).network
     assert (asked.loss, loss_of(asked.latency)) == (0.01, 0)
-    clients = build_trial(RunOptions(protocol="raft", client_latency=str(path))).network
+    clients = trial_of_run("raft", client_latency=str(path)).network
     assert clients.client_latency is not None
     assert (clients.latency, loss_of(clients.client_latency)) == (Constant(0), loss_of(network.latency))
     with pytest.raises(UsageError, match="--trace-order applies only to a measured trace"):
-        build_trial(RunOptions(protocol="raft", latency="2ms", trace_order="random"))
+        trial_of_run("raft", latency="2ms", trace_order="random")
     with pytest.raises(UsageError, match="unknown order of a trace 'tme': did you mean 'time'"):
-        build_trial(RunOptions(protocol="raft", latency=str(path), trace_order="tme"))
+        trial_of_run("raft", latency=str(path), trace_order="tme")

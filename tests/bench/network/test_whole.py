@@ -9,7 +9,6 @@ from typing import Any
 import msgspec
 import numpy as np
 import pytest
-from bench.cli.axes import Subject
 
 import bench
 from bench.errors import UsageError
@@ -19,7 +18,7 @@ from bench.network.spec import latency_between
 from bench.report.pages.first_screen import opening
 from bench.report.sentences.conclusions import answer
 from bench.report.sentences.log_coverage import TO_TEST, run_notes
-from bench.spec.input_notes import input_notes
+from tests.bench.spec.describing import cell_trial, notes_about
 
 S = 10**9
 RNG = np.random.default_rng(1)
@@ -69,9 +68,9 @@ def test_a_long_log_keeps_its_maximum_as_a_rare_one(tmp_path: Path) -> None:
 
 
 def test_the_notes_put_both_side_by_side(tmp_path: Path) -> None:
-    said = input_notes({"latency": saved(tmp_path, "rtt_ms", *[20] * 194, *[180] * 6)})
+    said = notes_about({"latency": saved(tmp_path, "rtt_ms", *[20] * 194, *[180] * 6)})
     assert "--latency: Round trips, measured / injected: median 20ms / 20ms, p99 180ms / 180ms." in said
-    said = input_notes({"network": saved(tmp_path, "from,to,min_ms,avg_ms,max_ms", "a,b,19,20,40")})
+    said = notes_about({"network": saved(tmp_path, "from,to,min_ms,avg_ms,max_ms", "a,b,19,20,40")})
     assert "mean 20ms / 20" in said[-1]
     assert "the tail is an assumption" in said[-1]
 
@@ -99,7 +98,7 @@ def test_rows_of_minimum_mean_and_maximum_keep_the_tail(tmp_path: Path, name: st
 def test_the_totals_of_ping_suffice(tmp_path: Path, text: str) -> None:
     link = read_latency(path := saved(tmp_path, text))
     assert (trips(link).mean(), np.percentile(trips(link), 99), lost(link)) == pytest.approx((20, 30, 0.25), rel=0.04)
-    assert "the tail is an assumption" in " ".join(input_notes({"latency": path}))
+    assert "the tail is an assumption" in " ".join(notes_about({"latency": path}))
 
 
 @pytest.mark.parametrize(
@@ -137,7 +136,7 @@ def test_a_log_of_changes_has_outages_and_no_loss(tmp_path: Path, header: str, u
 def test_regular_pings_of_which_every_second_is_lost_stay_a_loss(tmp_path: Path) -> None:
     path = saved(tmp_path, "time,rtt_ms", *(f"{at},{('20', '')[at % 2]}" for at in range(20)))
     assert lost(read_latency(path)) == pytest.approx(0.5)
-    assert "take turns" in " ".join(input_notes({"latency": path}))
+    assert "take turns" in " ".join(notes_about({"latency": path}))
 
 
 @pytest.mark.parametrize("text", ["100Mbit", "100 Mbit/s", "100Mbps", "100mbit", "0.1Gb/s", "12.5MB/s"])
@@ -189,7 +188,7 @@ def test_the_worst_stretch_begins_after_the_warmup(calm_start: Path) -> None:
     assert latency(trace_order="worst", warmup=2, duration=7).trace.start == 68 * S
     assert b"start" not in msgspec.json.encode(latency())  # so stored trials keep their keys
     assert not run_notes(bench.make_trial("raft", latency=calm_start, duration=100))
-    assert Subject(("raft",), {"trace_order": "worst"}, "sim").trial(latency="2ms") == bench.make_trial(
+    assert cell_trial(("raft",), {"trace_order": "worst"}, "sim", latency="2ms") == bench.make_trial(
         "raft", latency="2ms"
     )
 
@@ -204,7 +203,7 @@ def test_all_links_of_a_network_move_to_the_outage_of_one(tmp_path: Path) -> Non
 
 def test_a_mean_and_a_p90_that_the_fit_misses_are_shown(tmp_path: Path) -> None:
     """If 30% of the round trips met a slow delay, over 1% would meet two."""
-    said = " ".join(input_notes({"latency": saved(tmp_path, "rtt_ms", *[10] * 140, *[100] * 60)}))
+    said = " ".join(notes_about({"latency": saved(tmp_path, "rtt_ms", *[10] * 140, *[100] * 60)}))
     assert "mean 37ms / " in said
     assert "p90 100ms / " in said
 

@@ -15,7 +15,7 @@ from bench.refresh.__main__ import regenerate
 from bench.refresh.stale import examine
 from bench.report.pages import publication
 from bench.results.store import Row
-from bench.sweep import Options, publishing, scripts
+from bench.sweep import Options, load, publishing
 from bench.sweep.published import LIVE, SIMULATED, Published
 
 SCRIPT = """
@@ -62,7 +62,7 @@ def published(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     TOY.write_text(SCRIPT)
     Path("cost").write_text("1")
     Path("installed").touch()
-    sweep, options = scripts.load(TOY), Options(out=Path("run"), jobs=1, plain=True, publish="", live=0)
+    sweep, options = load(TOY), Options(out=Path("run"), jobs=1, plain=True, publish="", live=0)
     result, live = sweep.run(options), []
     for cell in sweep.cells():  # simulated trials, stored as a live run stores its own
         trial, code = cell.trial("ray", 1), result.description.code_version

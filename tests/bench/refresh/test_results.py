@@ -24,7 +24,7 @@ from bench.report.pages import publication
 from bench.report.pages.first_screen import opening
 from bench.report.pages.publication import write_files
 from bench.results.result import Conclusion, SweepResult
-from bench.sweep import Options, publishing, scripts
+from bench.sweep import Options, load, publishing, scripts
 from bench.sweep.published import Published, read_reference, sample
 from bench.systems.registry import description_of
 from bench.version import __version__
@@ -87,11 +87,11 @@ def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
 
 def run(**given: Any) -> tuple[Options, SweepResult]:
     options = Options(**{"out": Path("run"), "jobs": 1, "plain": True, "publish": ""} | given)
-    return options, scripts.load(TOY).run(options)
+    return options, load(TOY).run(options)
 
 
 def publish(options: Options, result: SweepResult) -> Published:
-    return publishing.publish(scripts.load(TOY), options, result, publishing.target_of(TOY, options))
+    return publishing.publish(load(TOY), options, result, publishing.target_of(TOY, options))
 
 
 def edit(file: Path, old: str, new: str) -> None:
@@ -129,7 +129,7 @@ def test_the_sample_has_both_ends_of_a_numeric_axis_even_if_they_were_not_stored
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     edit(TOY, "size * seed * factor", 'size * (100 + seed) * (1 + Path(f"slow-{size}").exists())')
-    assert {cell.point["size"] for cell in sample(scripts.load(TOY).cells())} == {1, 3}
+    assert {cell.point["size"] for cell in sample(load(TOY).cells())} == {1, 3}
     monkeypatch.setattr(publishing, "sample", lambda cells: [cells[0], cells[4]])  # as release 0.5.0 chose
     publish(*run())
     assert examine(FOLDER).reason.startswith("2 trials and 1 cell compared")
@@ -183,7 +183,7 @@ def test_rows_differ_by_more_than_their_last_digits() -> None:
 
 
 def test_the_sample_has_every_protocol_in_every_named_setting() -> None:
-    cells = scripts.load(scripts.find("families")).cells()
+    cells = load(scripts.find("families")).cells()
     chosen = sample(cells)
     assert {cell.point["family"] for cell in chosen} == {cell.point["family"] for cell in cells}
     pairs = [{(cell.template.protocol, cell.point["setting"]) for cell in some} for some in (chosen, cells)]
@@ -206,7 +206,7 @@ def test_a_run_that_was_cut_short_publishes_whole_passes_or_nothing() -> None:
 
 def test_a_finished_run_is_taken_as_it_is_if_it_has_this_grid() -> None:
     options, result = run(overrides=("size=5",), publish="big")
-    sweep = scripts.load(TOY)
+    sweep = load(TOY)
     assert publishing.finished(sweep, options) == result
     assert publishing.finished(sweep, replace(options, seeds=4)) is None
     with pytest.raises(UsageError, match="another grid"):
@@ -333,7 +333,7 @@ def test_every_table_says_what_it_rests_on(seeds: int, cost: str, said: str) -> 
     included = [includes.table("toy"), includes.cells("toy"), includes.result("toy", ""), includes.glance("toy", "")]
     for text in (*included, (FOLDER / "table.md").read_text()):
         assert f"|\n\n{said}\n" in text and text.count("per cell") == 1
-    assert said in opening(result, "Take a.", scripts.load(TOY).conclude(result).table).text()
+    assert said in opening(result, "Take a.", load(TOY).conclude(result).table).text()
     Path("page.md").write_text("[a](experiments/scripts/README.md#toy) [b](experiments/scripts/README.md#incidents)")
     assert includes.evidence().splitlines()[2:] == [f"| {said.partition('.')[0]} | [toy](results/scripts/toy) |"]
     assert command_for(record)[3:5] == ["--seeds", str(max(seeds, 3))]

@@ -12,7 +12,8 @@ from bench.errors import UsageError
 from bench.refresh.stale import examine
 from bench.sweep.published import Published
 from bench.tune import TuneOptions, page, publishing
-from bench.tune.scripts import cli_run
+from bench.tune.api import execute
+from bench.tune.scripts import load
 
 SCRIPT = """
 from pathlib import Path
@@ -41,6 +42,10 @@ def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
     Path("toy.py").write_text(SCRIPT)
     Path("base").write_text("1")
     yield
+
+
+def cli_run(script: str, options: TuneOptions) -> int:
+    return execute(load(Path(script)), options, script, Path(script))
 
 
 def test_a_finished_study_is_published_and_found_stale() -> None:

@@ -343,9 +343,9 @@ def test_the_index_and_what_is_served(tab: Page, sweep_page: Path, trial_page: P
     import shutil
     import threading
 
-    from bench.cli.report import load
     from bench.report.pages.index import write
     from bench.report.pages.serving import Server, Site
+    from bench.report.sources import load
 
     root = tmp_path / "runs"
     for page in (sweep_page, trial_page):
@@ -388,9 +388,9 @@ def test_a_script_in_the_files_of_a_run_does_not_run(tab: Page, sweep_page: Path
     import shutil
     import threading
 
-    from bench.cli.report import load
     from bench.report.pages.serving import Server, Site
     from bench.report.render import Kept
+    from bench.report.sources import load
 
     evil = "<script>document.title = 'owned'</script>"
     root = tmp_path / "runs"

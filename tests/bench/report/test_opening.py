@@ -10,13 +10,13 @@ import pytest
 from click.testing import CliRunner
 
 from bench.cli import main
-from bench.cli.report import load
 from bench.report import render
 from bench.report.pages import index, markdown
 from bench.report.pages.first_screen import opening, split
 from bench.report.pages.serving import Site
 from bench.report.plotting.panels import general_panels
 from bench.report.render import Drawn, Kept, kept_in, page
+from bench.report.sources import load
 from bench.results.answer import Answer, Choice, Comparison, words
 from bench.sweep import Conclusion
 from bench.trial import Latency

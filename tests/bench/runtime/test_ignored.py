@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-from dataclasses import fields
 from typing import Any
 
 import pytest
-from bench.cli.build import RunOptions
 from click.testing import CliRunner
 from msgspec.structs import replace
 
@@ -17,6 +15,7 @@ from bench.network.spec import Network
 from bench.report.sentences.setup import operations_text
 from bench.run import run_trial
 from bench.runtime.ignored import APPLIED, RULES, Setup, warnings_for
+from bench.spec.trial_options import TrialOptions
 from bench.subject import subject_of
 from bench.systems.registry import OURS, description_of
 from bench.trial import Trial
@@ -81,7 +80,7 @@ def test_every_field_of_a_trial_is_decided() -> None:
 
 def test_every_option_of_a_run_is_decided() -> None:
     assert {each.name for each in run.command.params} == OPTIONS.keys() | OF_THE_COMMAND
-    assert {each.name for each in fields(RunOptions)} == OPTIONS.keys() | {"protocol"}
+    assert TrialOptions.declared().keys() == OPTIONS.keys()
 
 
 @pytest.mark.parametrize("protocol", ["program", "etcd"])

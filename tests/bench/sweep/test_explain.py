@@ -11,8 +11,8 @@ from click.testing import CliRunner
 
 from bench.cli import main
 from bench.results.grid import override
+from bench.sweep import load
 from bench.sweep.explain import axes_help
-from bench.sweep.scripts import load
 
 SCRIPT = """
 from bench.durations import FromFile

@@ -6,7 +6,6 @@ from dataclasses import replace
 from typing import Any
 
 import pytest
-from bench.sweep.command import parse
 
 from bench.errors import UsageError
 from bench.results.grid import calibrated, describe, expand, frozen, override, show
@@ -90,15 +89,6 @@ def test_only_the_combinations_that_the_script_wants_are_cells() -> None:
     assert {cell.point["nodes"] for cell in expand(GRID, build, wanted)} == {5}
     with pytest.raises(UsageError, match="no cell with these values together"):
         expand({**GRID, "nodes": [3]}, build, wanted)
-
-
-def test_an_axis_may_be_written_as_an_option() -> None:
-    sweep = Sweep(name="x", question="?", grid=GRID, trial=build)
-    options = parse(sweep, ["--nodes", "3,5", "--rtt-s=0.02", "--seeds", "4", "--plain", "pre_vote=true"])
-    assert options.overrides == ("nodes=3,5", "rtt_s=0.02", "pre_vote=true")
-    assert options.seeds == 4 and options.plain
-    with pytest.raises(SystemExit):
-        parse(sweep, ["--serves", "3"])
 
 
 def test_a_trial_may_depend_on_its_seed() -> None:

@@ -7,7 +7,6 @@ from statistics import mean
 from typing import Any
 
 import pytest
-from bench.cli.protocol_study import study_of
 from msgspec.structs import replace
 
 import bench
@@ -16,6 +15,7 @@ from bench.results.result import SweepResult
 from bench.summary import summarize
 from bench.trial.mutation import load_family
 from bench.trial.timing import timing_of, with_timeouts
+from tests.bench.spec.describing import protocol_study
 
 SHARE = "busiest_node_share"
 LOAD: dict[str, Any] = {"nodes": 4, "keys": 200, "distribution": "sequential", "rate": 1000, "arrival": "constant"}
@@ -60,6 +60,6 @@ def test_a_trial_is_the_run_with_its_seed_as_token_seed(protocol: str, tmp_path:
     ("param", "rings"), [((), [1, 2]), (("token_seed={seed}",), [1, 2]), (("token_seed=7",), [7, 7])]
 )
 def test_a_study_draws_a_ring_per_seed_unless_one_is_given(param: tuple[str, ...], rings: list[int]) -> None:
-    study = study_of(["ring"], ["ring"], ["vnodes=1..8"], {"param": param}, "sim")
+    study = protocol_study(["ring"], ["vnodes=1..8"], {"param": param}, runtime="sim")[0]
     trials = [study.build({"vnodes": 4}, seed) for seed in (1, 2)]
     assert [timing_of(each, load_family("ring")).params["token_seed"] for each in trials] == rings

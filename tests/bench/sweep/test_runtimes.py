@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 import pytest
-from bench.sweep.command import as_overrides
 
 from bench import make_trial, run_sweep
 from bench.errors import UsageError
-from bench.sweep import Options, Sweep
-from bench.sweep.scripts import find, load
+from bench.sweep import Options, Sweep, load
+from bench.sweep.scripts import find
 
 
 def sweep_of(*runtimes: str) -> Sweep:
@@ -50,11 +49,6 @@ def test_an_added_fault_happens_beside_the_scripts_own(tmp_path):
 def test_a_fault_that_could_not_happen_is_refused(fault, said):
     with pytest.raises(UsageError, match=said):
         trials(sweep_of("sim"), faults=[fault])
-
-
-def test_an_axis_called_fault_keeps_its_option():
-    words = as_overrides(load(find("chain_failures")), ["--fault", "head", "--fault", "crash n1 at 1s"])
-    assert words == ["fault=head", "--fault=crash n1 at 1s"]
 
 
 def test_trials_of_a_cell_that_has_changed_are_not_pooled_with_its_new_ones(tmp_path):

@@ -5,12 +5,12 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from bench.cli.axes import Subject
 
 import bench
 from bench.errors import UsageError
 from bench.run import run_trial
 from bench.spec.command import command_of
+from bench.spec.vocabulary import Vocabulary
 from bench.summary.cells import conditions_of, groups_of
 
 NETWORK = "ec2-2013:VA+OR+CA"
@@ -70,7 +70,7 @@ def test_the_printed_command_has_it() -> None:
 
 
 def test_a_protocol_without_a_leader_is_compared_without_the_axis() -> None:
-    both = Subject(("raft", "epaxos"))
+    both = Vocabulary({"raft": "raft", "epaxos": "epaxos"})
     assert both.applies("leader_region", "raft") and not both.applies("leader_region", "epaxos")
 
 

@@ -3,13 +3,22 @@ from typing import Literal
 
 import msgspec
 import pytest
-from bench.cli.axes import Subject
 
 from bench.errors import UsageError
-from bench.trial.params import build_configs, describe, format_value, parse_param, parse_params
+from bench.spec.trial_options import TrialOptions
+from bench.trial.params import build_configs, describe, format_value, read_params
 from protocols.family import Family
 from protocols.node import Node
 from protocols.registry import load
+from tests.bench.spec.describing import cell_trial
+
+
+def parse_params(family, texts):
+    return read_params(family, TrialOptions.read({"param": texts}).param)
+
+
+def parse_param(family, text):
+    return parse_params(family, [text]).popitem()
 
 
 class Level(enum.Enum):
@@ -227,6 +236,6 @@ def test_election_timeout_reaches_the_timer_of_another_name(protocol: str, own: 
         build_configs(family, {"election_timeout_s": (1.0, 2.0), own: (1.0, 2.0)}, 3)
 
     both = ("raft", protocol)
-    by_option = Subject(both, {"param": ("election_timeout_s=1s..2s",)}, "sim").trial(protocol=protocol)
-    by_axis = Subject(both, {}, "sim").trial(protocol=protocol, election_timeout_s=1.0)
+    by_option = cell_trial(both, {"param": ("election_timeout_s=1s..2s",)}, "sim", protocol=protocol)
+    by_axis = cell_trial(both, {}, "sim", protocol=protocol, election_timeout_s=1.0)
     assert by_option.params == by_axis.params == {own: (1.0, 2.0)}

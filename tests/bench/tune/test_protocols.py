@@ -10,21 +10,21 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from bench.cli.tune_target import chosen
 from click.testing import CliRunner
 
 import bench
 from bench.cli import main
 from bench.errors import UsageError
 from bench.sweep.published import Published
-from bench.tune import Real, Study, TuneOptions, Whole
+from bench.tune import Real, Study, Whole
 from bench.tune.api import check, resolve
 from bench.tune.search import same_setting
 from bench.tune.starts import starts
+from tests.bench.spec.describing import protocol_study
 
 
 def built(names: str, values: str, want: str | None = None, **options: Any) -> Study:
-    study, how, _ = chosen(names.split(), options, TuneOptions(settings=values.split(), want=want))
+    study, how = protocol_study(names.split(), values.split(), options, want=want)
     study = resolve(study, how)
     check(study)
     return study
@@ -57,8 +57,8 @@ def test_the_default_is_measured_wherever_it_lies() -> None:
 
 @pytest.mark.parametrize("runtime", ["sim", "ray"])
 def test_few_candidates_cover_the_range_first(runtime: str) -> None:
-    how = TuneOptions(settings=["election_timeout_s=5ms..1s"], candidates=7, runtime=runtime, sampler="tpe")
-    study, how, _ = chosen(["raft"], {}, how)
+    values = ["election_timeout_s=5ms..1s"]
+    study, how = protocol_study(["raft"], values, {}, candidates=7, runtime=runtime, sampler="tpe")
     first = sorted(point["election_timeout_s"] for point in starts(resolve(study, how))[:7])
     assert (first[0], first[-1]) == (0.005, 1.0) and max(high / low for low, high in pairwise(first)) < 4
 

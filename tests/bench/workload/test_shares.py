@@ -8,18 +8,19 @@ from typing import Any
 import msgspec
 import numpy as np
 import pytest
-from bench.cli.axes import Subject
 
 import bench
 from bench.errors import UsageError
 from bench.history.history import READ
 from bench.spec.command import command_of
+from bench.spec.vocabulary import Vocabulary
 from bench.summary.metrics import measure
 from bench.trial.mutation import load_family
 from bench.units import parse_size
 from bench.workload.closed import ClosedLoad
 from bench.workload.loads import make_load
 from bench.workload.spec import Workload
+from tests.bench.spec.describing import cell_trial
 
 
 def drawn(count: int = 4000, **options: Any) -> Any:
@@ -86,8 +87,8 @@ def test_the_printed_command_has_the_share_in_place_of_the_keys() -> None:
 
 def test_a_real_server_gets_the_same_load() -> None:
     point = {"write_share": 0.2, "conflict_share": 0.1}
-    both = Subject(("raft", "etcd"))
-    assert both.trial(protocol="etcd", **point).workload == both.trial(protocol="raft", **point).workload
+    etcd, raft = (cell_trial(["raft", "etcd"], {}, protocol=name, **point) for name in ("etcd", "raft"))
+    assert etcd.workload == raft.workload
 
 
 def test_conflicts_take_epaxos_off_its_fast_path() -> None:
@@ -108,5 +109,5 @@ def test_sizes(text: str, size: int) -> None:
 def test_every_size_takes_a_unit() -> None:
     trial = bench.make_trial("raft", value_bytes="1KiB", bandwidth="10MB/s", param={"snapshot_chunk": "2KiB"})
     assert trial == bench.make_trial("raft", value_bytes=1024, bandwidth=1e7, param={"snapshot_chunk": 2048})
-    subject = Subject(("zab",))
-    assert (subject.value("value_bytes", "1KiB"), subject.value("page_bytes", "1MiB")) == (1024, 2**20)
+    zab = Vocabulary({"zab": "zab"})
+    assert (zab.label("value_bytes", "1KiB"), zab.label("page_bytes", "1MiB")) == (1024, 2**20)

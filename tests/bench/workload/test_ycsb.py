@@ -5,13 +5,13 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from bench.cli.axes import Subject
 from msgspec.structs import replace
 
 import bench
 from bench.errors import UsageError
-from bench.spec.input_notes import input_notes
+from bench.sweep import Options
 from bench.workload.spec import Workload
+from tests.bench.spec.describing import notes_about, protocol_sweep
 
 SHOP = """# The catalogue of a shop, für Tests
 workload=site.ycsb.workloads.CoreWorkload
@@ -104,8 +104,8 @@ def test_a_target_below_zero_is_no_limit(tmp_path: Path) -> None:
 
 def test_a_missing_threadcount_is_named(tmp_path: Path) -> None:
     path = saved(tmp_path, "recordcount=30")
-    assert "YCSB would use one client" in input_notes({"workload": path})[-1]
-    assert "has no threadcount" not in " ".join(input_notes({"workload": path, "clients": 2}))
+    assert "YCSB would use one client" in notes_about({"workload": path})[-1]
+    assert "has no threadcount" not in " ".join(notes_about({"workload": path, "clients": 2}))
 
 
 def test_scans_make_it_a_workload_of_queries(tmp_path: Path) -> None:
@@ -116,7 +116,7 @@ def test_scans_make_it_a_workload_of_queries(tmp_path: Path) -> None:
 
 def test_the_notes_name_what_is_ignored_and_never_its_value(tmp_path: Path) -> None:
     path = saved(tmp_path, SHOP.replace("fieldlength", "fieldlenght") + "hotspotdatafraction=0.05")
-    assert input_notes({"workload": path, "rate": 5}) == [
+    assert notes_about({"workload": path, "rate": 5}) == [
         f"The workload {path} stands for --mix read=0.6,write=0.2,cas=0.2 --keys 250 --distribution zipfian "
         "--key-draw ycsb --insert-share 0.5 --value-bytes 400 --clients 3 --preload.",
         "Unlike in YCSB, an update writes the whole record, an insert overwrites an existing key and a "
@@ -161,16 +161,16 @@ def test_a_name_wins_over_a_file_of_that_name(tmp_path: Path, monkeypatch: pytes
 
 def test_a_preset_keeps_its_values_and_says_how_it_differs() -> None:
     assert load("ycsb-a") == Workload(mix=(("read", 0.5), ("write", 0.5)))
-    assert input_notes({"workload": "ycsb-a"}) == [
+    assert notes_about({"workload": "ycsb-a"}) == [
         "YCSB's workload A preloads 1,000 records of 1 kB and chooses among them by a Zipfian distribution, but the "
         "preset ycsb-a has 16 keys, a uniform distribution, values of 16 bytes and no preloading. To come closer, add "
         "--keys 1000 --distribution zipfian --key-draw ycsb --value-bytes 1kB --preload."
     ]
-    assert input_notes({"workload": "ycsb-d", "keys": 1000, "value_bytes": 1000, "preload": True}) == []
-    assert input_notes({"workload": "register"}) == []
+    assert notes_about({"workload": "ycsb-d", "keys": 1000, "value_bytes": 1000, "preload": True}) == []
+    assert notes_about({"workload": "register"}) == []
 
 
 def test_a_sweep_has_a_note_for_each_workload_without_what_it_varies() -> None:
-    first, second = Subject(("raft",), {}, "sim").notes({"workload": ["ycsb-a", "ycsb-b"], "keys": [1, 2]})
+    first, second = protocol_sweep(["raft"], {"workload": "ycsb-a,ycsb-b", "keys": "1,2"}, {}, Options())[0].stated
     assert "preset ycsb-a has a uniform" in first
     assert "preset ycsb-b has a uniform" in second

@@ -6,7 +6,6 @@ from collections import Counter
 from typing import Any
 
 import pytest
-from bench.cli.build import RunOptions, build_trial
 
 from bench.errors import UsageError
 from bench.faults.nemesis import GENERAL
@@ -22,6 +21,7 @@ from bench.trial.promises import failed
 from bench.trial.torture import torture
 from bench.workload.spec import Workload
 from protocols.clocks.mvcc import family
+from tests.bench.spec.describing import trial_of_run
 
 MS = 1_000_000
 
@@ -97,7 +97,7 @@ def test_a_negative_max_offset_is_refused() -> None:
 
 def test_the_general_nemesis_keeps_the_bound_and_a_named_one_need_not() -> None:
     def kinds(named: str, *param: str) -> tuple[str, ...]:
-        nemesis = build_trial(RunOptions(protocol="mvcc", nemesis=named, param=param)).nemesis
+        nemesis = trial_of_run("mvcc", nemesis=named, param=param).nemesis
         assert nemesis is not None
         return nemesis.kinds
 

@@ -18,7 +18,8 @@ import psutil
 
 from bench.advisor.serve.bounds import Bounds
 from bench.advisor.serve.server import AskingServer, AskingSite
-from bench.cli.report import load, study_page
+from bench.cli.report import study_page
+from bench.report.sources import load
 
 T = TypeVar("T")
 GC_LOG = "".join(

@@ -13,10 +13,10 @@ from pathlib import Path
 import msgspec
 import pytest
 
-from bench.cli.report import load
 from bench.errors import UsageError
 from bench.report.pages import index
 from bench.report.pages.serving import Server, Site
+from bench.report.sources import load
 from bench.spec.command import command_of
 from bench.sweep import RunFolder
 from bench.trial import Trial

@@ -7,7 +7,6 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from bench.cli.build import build_trial
 
 from bench import provenance
 from bench.cli import maelstrom
@@ -16,11 +15,12 @@ from bench.report.sentences.protocol_metrics import matters
 from bench.run import prepare
 from bench.runtime.ray.node.child import Child
 from bench.spec.command import command_of, same_trial
+from bench.spec.resolving import trial_of
 from bench.trial import claims, consistency
 from bench.trial.programs import server_names
-from tests.bench.cli.test_build import options_of
 from tests.bench.cli.test_programs import _folder as _folder
 from tests.bench.cli.test_programs import of_maelstrom
+from tests.bench.spec.test_build import options_of
 
 from .test_programs import BROKEN, NODE, run
 
@@ -42,7 +42,7 @@ def test_nodes_are_named_as_in_jepsen(line: str, names: str) -> None:
     Path("hosts").write_text("db-1.example \r\n10.0.0.2\n")
     trial = of_maelstrom(f"{line} --nemesis partition")
     assert server_names(trial) == tuple(names.split())
-    assert same_trial(build_trial(options_of(command_of(trial).replace("bench run", "bench run program"))), trial)
+    assert same_trial(trial_of(options_of(command_of(trial).replace("bench run", "bench run program"))), trial)
 
 
 @pytest.mark.parametrize(

@@ -7,7 +7,6 @@ import signal
 from typing import Any
 
 import pytest
-from bench.cli.build import RunOptions, build_trial
 
 from bench.errors import HarnessError, UsageError
 from bench.faults.spec import Crash, PowerLoss
@@ -20,6 +19,7 @@ from bench.spec.command import command_of
 from bench.trial import Trial
 from bench.workload.spec import Workload
 from tests.bench.runtime.ray.test_live import alive, gone
+from tests.bench.spec.describing import trial_of_run
 from tests.effort import amount
 
 MS = 1_000_000
@@ -148,9 +148,9 @@ def test_a_death_that_no_fault_asked_for_ends_the_trial_though_ray_restarts(
 
 
 def test_the_option_makes_the_trial_and_is_part_of_its_command() -> None:
-    made = build_trial(RunOptions(protocol="raft", runtime="ray", restart="ray"))
+    made = trial_of_run("raft", runtime="ray", restart="ray")
     assert made.restart == "ray" and "--restart ray" in command_of(made)
-    plain = build_trial(RunOptions(protocol="raft", runtime="ray"))
+    plain = trial_of_run("raft", runtime="ray")
     assert plain.restart == "supervisor" and "--restart" not in command_of(plain)
 
 
@@ -164,7 +164,7 @@ def test_the_option_makes_the_trial_and_is_part_of_its_command() -> None:
 )
 def test_what_the_option_cannot_be(runtime: str, restart: str, sentence: str) -> None:
     with pytest.raises(UsageError, match=sentence):
-        build_trial(RunOptions(protocol="raft", runtime=runtime, restart=restart))
+        trial_of_run("raft", runtime=runtime, restart=restart)
 
 
 def test_a_trial_made_by_hand_is_checked_too() -> None:
@@ -175,4 +175,4 @@ def test_a_trial_made_by_hand_is_checked_too() -> None:
 @pytest.mark.parametrize("target", ["host:n9", "host:c1", "host:minority", "host:"])
 def test_a_process_is_named_by_one_server(target: str) -> None:
     with pytest.raises(UsageError, match="host: must be followed by one server"):
-        build_trial(RunOptions(protocol="raft", runtime="ray", fault=(f"crash {target} at 1s",)))
+        trial_of_run("raft", runtime="ray", fault=(f"crash {target} at 1s",))

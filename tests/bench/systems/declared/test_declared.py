@@ -9,11 +9,9 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from bench.cli.build import RunOptions
 
 import bench
 from bench.assessment.assess import assess
-from bench.cli.systems import for_system
 from bench.errors import HarnessError, UsageError
 from bench.faults.notation import parse_fault
 from bench.network.latency import Constant
@@ -45,6 +43,7 @@ from bench.trial import Trial
 from bench.trial.params import build_configs
 from bench.workload.spec import Workload
 from protocols.requests import Read, Write
+from tests.bench.spec.describing import trial_of_run
 
 MS = 1_000_000
 GUIDE = Path(bench.__file__).parents[1] / "docs" / "add-a-system.md"
@@ -150,7 +149,7 @@ def test_mistakes_in_a_declaration_or_a_trial_are_named() -> None:
     ],
 )
 def test_the_default_load_outlasts_the_failover(given: dict[str, Any], duration: str) -> None:
-    assert for_system(vars(RunOptions(protocol="etcd", **given)))["duration"] == duration
+    assert trial_of_run("etcd", **given).duration == int(duration) * 10**9
 
 
 # --- the router ------------------------------------------------------------------------------------------------------

@@ -11,7 +11,6 @@ import numpy as np
 import psutil
 import pytest
 
-from bench.cli import summary
 from bench.errors import HarnessError, UsageError
 from bench.faults.notation import parse_fault
 from bench.history import OK
@@ -19,6 +18,7 @@ from bench.history.storage import UNFINISHED, read_history
 from bench.network.latency import Constant
 from bench.network.spec import Network
 from bench.run import run_trial
+from bench.single import summary
 from bench.systems.driver.nodes import Connection
 from bench.systems.redis.system import RedisClient
 from bench.systems.registry import description_of

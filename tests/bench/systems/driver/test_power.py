@@ -69,7 +69,7 @@ def test_only_a_power_loss_needs_root(monkeypatch: pytest.MonkeyPatch) -> None:
 
 def test_a_sweep_is_refused_before_its_first_trial(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.setattr(disks, "_may_mount", lambda: False)
-    monkeypatch.setattr("bench.sweep.api.check_installed", lambda cells: None)
+    monkeypatch.setattr("bench.sweep.starting.check_installed", lambda cells: None)
     monkeypatch.chdir(tmp_path)
 
     def trial(fault: str) -> Trial:

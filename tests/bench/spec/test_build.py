@@ -1,25 +1,25 @@
 import shlex
+from dataclasses import replace
 
 import pytest
-from bench.cli.build import RunOptions, build_trial, duration_of, parse_mix
 
 from bench.cli.run import command as run_command
 from bench.errors import UsageError
 from bench.faults.spec import Crash, Nemesis
 from bench.network.latency import Constant, Empirical, Lognormal
 from bench.network.spec import Network
+from bench.spec import resolving
 from bench.spec.command import command_of, same_trial
+from bench.spec.flags import taken
+from bench.spec.scalars import Time
+from bench.spec.structures import Mix
+from bench.spec.trial_options import TrialOptions
 from bench.trial import Trial
 from bench.trial.torture import torture
 from bench.workload.presets import PRESETS
 
 MS = 1_000_000
 SECOND = 1000 * MS
-NOT_OF_THE_TRIAL = (
-    "others", "json_to", "no_store", "quiet", "address", "baseline", "tolerate", "force", "shrink", "fail_on_harm",
-    "dry_run", "explain",
-    "connect", "allow_remote", "credentials", "wait", "no_floor",
-)  # fmt: skip
 
 
 def options_of(command):
@@ -27,14 +27,12 @@ def options_of(command):
     words = shlex.split(command)
     assert words[:2] == ["bench", "run"]
     params = dict(run_command.make_context("run", words[2:]).params)
-    for name in NOT_OF_THE_TRIAL:
-        params.pop(name)
-    return RunOptions(**params)
+    return replace(taken(TrialOptions, params), protocol=params["protocol"])
 
 
 def trial_of(command):
     """The trial that a command line means."""
-    return build_trial(options_of(command))
+    return resolving.trial_of(options_of(command))
 
 
 def test_the_example_of_the_help():
@@ -135,7 +133,6 @@ def test_torture_is_drawn_from_the_seed():
         ("raft --actor-nodes 9", "--actor-nodes applies only to live trials: give --runtime ray too"),
         ("raft --generators 3", "--generators applies only to live trials: give --runtime ray too"),
         ("raft --runtime ray --codec", "--codec applies only to simulated trials: leave it out"),
-        ("raft --runtime ray --no-invariants", "--no-invariants applies only to simulated trials: leave it out"),
         ("raft --runtime ray --clock-offset 1s", "--clock-offset applies only to simulated trials: leave it out"),
         ("raft --runtime ray --clock-drift-ppm 50", "--clock-drift-ppm applies only to simulated trials: leave it out"),
         ("raft --skew 0.9", "--skew 0.9 does not apply to keys that are uniform: give --distribution zipfian"),
@@ -157,11 +154,11 @@ def test_wrong_input_is_one_sentence(arguments, sentence):
     ("text", "ns"), [("10", 10 * SECOND), ("0.5", SECOND // 2), ("500ms", SECOND // 2), ("2min", 120 * SECOND)]
 )
 def test_durations_default_to_seconds(text, ns):
-    assert duration_of(text, "it") == ns
+    assert Time().read(text, "it") == ns
 
 
 def test_a_mix_is_a_list_of_shares():
-    assert parse_mix(" read = 0.25 , write=0.75") == (("read", 0.25), ("write", 0.75))
+    assert Mix().read(" read = 0.25 , write=0.75", "mix") == (("read", 0.25), ("write", 0.75))
 
 
 COMMANDS = [
@@ -221,7 +218,7 @@ def test_the_command_names_the_files_of_measurements(tmp_path, monkeypatch):
         "--network rtt.csv --client-latency ping.csv --loss 0",
     ):
         options = options_of(f"bench run raft {arguments}")
-        trial = build_trial(options)
+        trial = resolving.trial_of(options)
         assert trial_of(command_of(trial, options)) == trial
     assert "--network 'regions(a, b, c)'" in command_of(trial)
 
