@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from pathlib import Path
@@ -17,7 +17,7 @@ from ..subject import protocol_of
 from .axes import PROTOCOL, Axis, axis_words
 from .declaration import Layer
 from .trial_options import TrialOptions, with_rivals
-from .variants import FLAG, Variant
+from .variants import FLAG, Variant, variants_of
 from .vocabulary import Vocabulary
 
 How = TypeVar("How", bound=Layer)
@@ -83,9 +83,9 @@ class Spec(Generic[How]):
         )
         return merged._without(set(script._placeholders) - set(merged._placeholders), [*axes, *self.across])
 
-    def _with_protocols(self, selection: Axis | None, more: Iterable[Variant]) -> Spec[How]:
+    def _with_protocols(self, selection: Axis | None, more: Sequence[Variant]) -> Spec[How]:
         """Add variants, or replace those of the same label. Then keep the values of ``protocol=``, if it is given."""
-        added = {each.label: each for each in more}
+        added = variants_of(more, ())
         variants = {each.label: each for each in self.variants} | added
         if selection is None:
             return replace(self, variants=tuple(variants.values()))

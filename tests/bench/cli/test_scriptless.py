@@ -78,7 +78,7 @@ def test_it_runs_on_actors_unless_simulation_is_asked_for(given, seeds, live):
     [
         ("rfat nodes=3", "did you mean 'raft'"),
         ("ring vnode=1,2", "did you mean 'vnodes'"),
-        ("raft nodes=3,x", "nodes=x is invalid"),
+        ("raft nodes=3,x", "nodes='x' is invalid"),
         ("raft nodes=3 nodes=5", "write nodes=3,5"),
         ("raft nodes=3,5 --nodes 7", "given twice"),
         ("raft latency=1ms,", "empty value"),

@@ -159,7 +159,7 @@ def test_what_is_set_afterwards_survives_an_override():
         ('out="here"', "give --out to the command"),
         ("nodes=7", "nodes is given twice: leave out the axis or the option"),
         ('plots=[{}, {"x": "node"}]', "plots[1]: unknown axis or metric 'node': did you mean 'nodes'?"),
-        ('plots=[{"y_scale": "lg"}]', "plots[0]: unknown y_scale 'lg'"),
+        ('plots=[{"y_scale": "lg"}]', "plots[0]: unknown --y-scale 'lg'"),
         ('plots=[{"where": {"nodes": 4}}]', "plots[0]: unknown value of nodes '4'"),
         ('plots=["--x nodes"]', "plots[0]: '--x nodes' is invalid: give a dictionary"),
     ],

@@ -104,7 +104,7 @@ def test_what_is_refused(variants, axes, said):
 
 
 def test_a_script_has_no_variants():
-    with pytest.raises(UsageError, match="variants do not apply to the sweep election_timeout"):
+    with pytest.raises(UsageError, match="--variant does not apply to the sweep election_timeout"):
         run_sweep("election_timeout", variants=[PLAIN])
 
 

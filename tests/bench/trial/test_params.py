@@ -117,7 +117,7 @@ def test_values_are_read_by_the_type_of_the_field(text, value):
         ("=3", "parameter '=3' is malformed"),
         ("timeot_s=1..2", "unknown parameter of toy 'timeot_s': did you mean 'timeout_s'?"),
         ("patienc_s=1", "did you mean 'patience_s'?"),
-        ("timeout_s=0.3", "parameter timeout_s='0.3' is not a range of seconds: write timeout_s=0.15..0.3"),
+        ("timeout_s=soon", "parameter timeout_s='soon' is not a range of seconds: write timeout_s=0.15..0.3"),
         ("timeout_s=1..2..3", "is not a range of seconds"),
         ("patience_s=5 parsecs", "parameter patience_s='5 parsecs' is not seconds: write patience_s=0.15 or 150ms"),
         ("patience_s=inf", "is not seconds"),
