@@ -208,7 +208,7 @@ def test_heartbeats_of_etcd_follow_its_election_timeout(election_s: float) -> No
         ({"election_timeout_s": 60.0}, "election_timeout_s 60 of etcd is out of range: 0.005 to 50"),
         ({"heartbeat_s": 0.3}, "heartbeat_s 0.3 of etcd is out of range: at most a fifth of election_timeout_s 1"),
         ({"request_timeout_s": 0.0}, "request_timeout_s 0 is out of range: a time above 0"),
-        ({"election_timeout_s": float("nan")}, "election_timeout_s nan of etcd is out of range"),
+        ({"election_timeout_s": float("nan")}, "election_timeout_s=nan is not finite"),
     ],
 )
 def test_what_etcd_would_refuse_is_refused_before_it_starts(given: dict[str, float], says: str) -> None:

@@ -60,8 +60,9 @@ def test_a_session_that_a_stock_server_would_clamp_gets_a_note(
     params: dict[str, Any], limit: str, granted: str
 ) -> None:
     trial = Trial(protocol="zookeeper", runtime="ray", params=params, workload=Workload(kind="lock"))
-    assert [limit in note and note.endswith(granted) for note in subject_of("zookeeper").notes(trial)] == [True] * bool(limit)
-    assert not subject_of("zookeeper").notes(Trial(protocol="zookeeper", runtime="ray", params=params)), "registers need no session"
+    notes = subject_of("zookeeper").notes
+    assert [limit in note and note.endswith(granted) for note in notes(trial)] == [True] * bool(limit)
+    assert not notes(Trial(protocol="zookeeper", runtime="ray", params=params)), "registers need no session"
 
 
 def test_a_member_is_called_back_through_the_proxy() -> None:
