@@ -1,4 +1,4 @@
-"""The pages on questions, limits, metrics, models and files, which are written from their declarations."""
+"""The pages on options, questions, limits, metrics, models and files, which are written from their declarations."""
 
 from __future__ import annotations
 
@@ -48,6 +48,7 @@ INPUT_FILES = {"Measured networks": "network.measured", "Workloads of YCSB": "wo
 def pages() -> dict[str, tuple[str, str]]:
     """(line of the index, text) by the name of each page's file."""
     return {
+        "options.md": ("every option of a trial, a sweep and a study, as a flag and as a keyword", _options()),
         "questions.md": ("the inputs of each question of `bench ask`", _questions()),
         "limits.md": ("the largest files, trials, sweeps and studies, and how to raise a limit", _limits()),
         "models.md": ("what `bench check` can judge and read", _models()),
@@ -56,6 +57,27 @@ def pages() -> dict[str, tuple[str, str]]:
         "maelstrom.md": ("each difference, and its consistency models", _maelstrom()),
         "metrics.md": ("every metric with its unit, direction and definition", _metrics()),
     }
+
+
+def _options() -> str:
+    from ..spec.flags import help_of
+    from ..spec.study_options import TuneOptions
+    from ..spec.sweep_options import Options
+    from ..spec.trial_options import TrialOptions
+
+    lines = ["# Options", "", "Written from their declarations by `python -m bench.reference`; do not edit.", ""]
+    lines += [
+        "Each option takes the text of the command line in Python too, and a number may be one of numpy. An option",
+        "with an entry under *axis* can be varied: a *setting* is what you choose, and a *condition* what you meet.",
+    ]
+    for heading, layer in (("Trials", TrialOptions), ("Sweeps", Options), ("Studies", TuneOptions)):
+        lines += ["", f"## {heading}", "", "| flag | keyword | value | axis | meaning |", "|---|---|---|---|---|"]
+        for each in layer.declared().values():
+            keyword = "" if each.one_run and layer is not TrialOptions else f"`{each.keyword}`"
+            takes = each.type.takes + ", or a list" * each.repeated
+            cells = (f"`{each.flag}`", keyword, takes, each.axis or "", " ".join(help_of(each).split()))
+            lines.append(f"| {' | '.join(cell.replace('|', '&#124;') for cell in cells)} |")
+    return "\n".join(lines) + "\n"
 
 
 def _questions() -> str:

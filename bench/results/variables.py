@@ -20,8 +20,6 @@ from ..trial.params import build_configs
 from ..units import exact_duration, parse_duration, seconds
 from .grid import UNUSED, frozen
 
-SETTINGS = ("protocol", "mutant", "nodes", "leader_region", "server_regions")
-"""What the user can choose, beside the protocol's parameters."""
 TIMES = ("duration", "warmup", "liveness", "default_liveness", "clock_offset")
 ONLY_IN = {
     "sim": ("service", "clock_offset", "clock_drift_ppm", "invariants", "codec"),
@@ -68,10 +66,10 @@ def in_seconds(value: Any) -> Any:
     return value
 
 
-def condition_names() -> set[str]:
-    """The variables that a user meets and cannot choose."""
+def variable_names() -> set[str]:
+    """The variables that every trial has in at least one runtime."""
     both = (variables(Trial(protocol="", runtime=runtime)) for runtime in ("sim", "ray"))
-    return {name for found in both for name in found} - {*SETTINGS}
+    return {name for found in both for name in found}
 
 
 def _defaults(trial: Trial) -> dict[str, Any]:

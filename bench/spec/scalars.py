@@ -46,12 +46,14 @@ class Type(ABC):
     Attributes:
         metavar: stands for a value in the help.
         unit: of a bare number.
+        takes: what Python may give for it, in words.
         labels_itself: whether a value is also what an axis stores. Otherwise an axis stores text.
     """
 
-    metavar: ClassVar[str] = "TEXT"
-    unit: ClassVar[str] = ""
-    labels_itself: ClassVar[bool] = False
+    metavar = "TEXT"
+    unit = ""
+    takes = "text"
+    labels_itself = False
 
     @abstractmethod
     def read(self, given: Any, name: str) -> Any:
@@ -74,7 +76,7 @@ class Number(Type):
 
     metavar = "NUMBER"
     labels_itself = True
-    expected: ClassVar[str] = "a number"
+    takes = "a number"
 
     def read(self, given: Any, name: str) -> Any:
         """See :meth:`Type.read`."""
@@ -84,7 +86,7 @@ class Number(Type):
         except (ValueError, OverflowError):
             value = None
         if value is None:
-            raise invalid(name, given, self.expected)
+            raise invalid(name, given, self.takes)
         if self.least is not None and value < self.least:
             raise UsageError(f"{name} {self.show(value)} is out of range: at least {self.least:g}")
         return value
@@ -100,7 +102,7 @@ class Whole(Number):
     """An integer. A float without a fraction is one too, as ``numpy.linspace`` returns them."""
 
     metavar = "INTEGER"
-    expected = "a whole number"
+    takes = "a whole number"
 
     def _parsed(self, text: str, name: str) -> float:
         return int(text)
@@ -114,13 +116,14 @@ class Seconds(Number):
 
     metavar = "SECONDS"
     unit = "s"
-    expected = "a number of seconds"
+    takes = "a number of seconds"
 
 
 class Megabytes(Number):
     """A number of megabytes."""
 
     metavar = "MB"
+    takes = "a number of megabytes"
     unit = "MB"
 
 
@@ -128,7 +131,7 @@ class Share(Number):
     """A number or a percentage."""
 
     metavar = "SHARE"
-    expected = "a number or a percentage"
+    takes = "a number or a percentage"
 
     def _parsed(self, text: str, name: str) -> float:
         return parse_share(text)
@@ -139,7 +142,7 @@ class Size(Whole):
 
     metavar = "SIZE"
     unit = "bytes"
-    expected = "a whole number of bytes, or a size such as 1KiB"
+    takes = "a whole number of bytes, or a size such as 1KiB"
 
     def _parsed(self, text: str, name: str) -> float:
         try:
@@ -153,7 +156,7 @@ class Bandwidth(Number):
 
     metavar = "SIZE"
     unit = "bytes/s"
-    expected = "a number of bytes per second, a size such as 10MB, or bits as in 100Mbit"
+    takes = "a number of bytes per second, a size such as 10MB, or bits as in 100Mbit"
 
     def _parsed(self, text: str, name: str) -> float:
         text = text.strip()
@@ -178,6 +181,7 @@ class Time(Type):
     typical_s: float = 0.0
 
     metavar = "TIME"
+    takes = "seconds, a timedelta, or text such as 500ms"
     unit = "s"
 
     def read(self, given: Any, name: str) -> int:
@@ -206,6 +210,7 @@ class Flag(Type):
     """On or off. The command line gives no value, but an axis does."""
 
     metavar = ""
+    takes = "true or false"
     labels_itself = True
     WORDS: ClassVar[dict[str, bool]] = {
         **dict.fromkeys(("true", "t", "yes", "y", "on", "1"), True),
@@ -216,7 +221,7 @@ class Flag(Type):
         """See :meth:`Type.read`."""
         value = self.WORDS.get(given.strip().lower()) if isinstance(given, str) else given
         if not isinstance(value, int) or value not in (0, 1):
-            raise invalid(name, given, "true or false")
+            raise invalid(name, given, self.takes)
         return bool(value)
 
     def show(self, value: bool) -> str:
@@ -234,7 +239,7 @@ class Text(Type):
         if isinstance(given, os.PathLike):
             return str(given)
         if not isinstance(given, str):
-            raise invalid(name, given, "text")
+            raise invalid(name, given, self.takes)
         return given
 
 
@@ -243,7 +248,7 @@ class Choice(Text):
 
     def __init__(self, noun: str, names: Iterable[str]) -> None:
         self.noun, self.names = noun, tuple(names)
-        self.metavar = "|".join(self.names)  # type: ignore[misc]
+        self.metavar, self.takes = "|".join(self.names), " or ".join(self.names)
 
     def read(self, given: Any, name: str) -> str:
         """See :meth:`Type.read`."""

@@ -6,6 +6,7 @@ What they import inside their methods would delay the help of a command.
 from __future__ import annotations
 
 import os
+from abc import abstractmethod
 from collections.abc import Mapping
 from dataclasses import dataclass
 from datetime import timedelta
@@ -40,6 +41,7 @@ class Delay(Type):
     """
 
     metavar = "LATENCY"
+    takes = "seconds, text such as 'lognormal(2ms, 0.5)', a file, or a distribution"
     unit = "s"
 
     def read(self, given: Any, name: str) -> Any:
@@ -55,7 +57,7 @@ class Delay(Type):
             return str(given)
         if is_number(given) or isinstance(given, timedelta):
             return Constant(Time().read(given, name))
-        raise invalid(name, given, "seconds, text such as 'lognormal(2ms, 0.5)', a file, or a distribution")
+        raise invalid(name, given, self.takes)
 
     def show(self, value: Any) -> str:
         """See :meth:`.scalars.Type.show`."""
@@ -70,15 +72,16 @@ class Delay(Type):
 class NameOrObject(Type):
     """The name of something ready-made or of a file, or the object itself."""
 
+    @abstractmethod
     def _class(self) -> type:
-        raise NotImplementedError
+        """The class of the object."""
 
     def read(self, given: Any, name: str) -> Any:
         """See :meth:`.scalars.Type.read`."""
         if _is_text(given):
             return str(given)
         if not isinstance(given, self._class()):
-            raise invalid(name, given, f"a name, or a {self._class().__name__}")
+            raise invalid(name, given, self.takes)
         return given
 
     def show(self, value: Any) -> str:
@@ -90,6 +93,7 @@ class NamedNetwork(NameOrObject):
     """A network's name or file, or a :class:`bench.network.spec.Network`."""
 
     metavar = "NAME"
+    takes = "a name, a file, or a Network"
 
     def _class(self) -> type:
         from ..network.spec import Network
@@ -101,6 +105,7 @@ class NamedWorkload(NameOrObject):
     """A workload's name or file, or a :class:`bench.workload.spec.Workload`."""
 
     metavar = "PRESET|FILE"
+    takes = "a name, a file, or a Workload"
 
     def _class(self) -> type:
         from ..workload.spec import Workload
@@ -112,6 +117,7 @@ class Service(NameOrObject):
     """``default``, ``calibrated``, or a :class:`bench.trial.ServiceTimes`."""
 
     metavar = "default|calibrated"
+    takes = "default, calibrated, or a ServiceTimes"
 
     def _class(self) -> type:
         from ..trial import ServiceTimes
@@ -127,6 +133,7 @@ class Mix(Type):
     """The share of each function, as pairs. The workload checks the names and the sum."""
 
     metavar = "F=SHARE,..."
+    takes = "text, or a dictionary such as {'read': 0.9, 'write': 0.1}"
 
     def read(self, given: Any, name: str) -> tuple[tuple[str, float], ...]:
         """See :meth:`.scalars.Type.read`."""
@@ -167,12 +174,14 @@ class Places:
 class Regions(Type):
     """:class:`Places`, from text such as ``VA:2+EU``, a list of names, or a dictionary of counts."""
 
+    takes = "regions as in 'VA+VA+EU', ['VA', 'VA', 'EU'] or {'VA': 2, 'EU': 1}"
+
     def read(self, given: Any, name: str) -> Places:
         """See :meth:`.scalars.Type.read`."""
         from ..network.placement import region_entries
 
         if not isinstance(given, str | Mapping | list | tuple) or (not given and not isinstance(given, str)):
-            raise invalid(name, given, "regions as in 'VA+VA+EU', ['VA', 'VA', 'EU'] or {'VA': 2, 'EU': 1}")
+            raise invalid(name, given, self.takes)
         return Places(region_entries(given, name))
 
     def show(self, value: Places) -> str:
@@ -190,13 +199,14 @@ class Fault(Type):
     """
 
     metavar = "FAULT"
+    takes = "text such as 'crash leader at 1s', or a fault of bench.faults.spec"
 
     def read(self, given: Any, name: str) -> Any:
         """See :meth:`.scalars.Type.read`."""
         from ..faults.spec import AnyFault
 
         if not isinstance(given, str | AnyFault):
-            raise invalid(name, given, "a fault, such as 'crash leader at 1s', or one of bench.faults.spec")
+            raise invalid(name, given, self.takes)
         return given
 
     def show(self, value: Any) -> str:
@@ -210,6 +220,7 @@ class RandomFaults(Type):
     """A :class:`bench.faults.spec.Nemesis`, or False for none. One without kinds asks for a general mix."""
 
     metavar = "[KINDS]"
+    takes = "True, kinds such as ['crash', 'partition'], or a Nemesis"
 
     def read(self, given: Any, name: str) -> Any:
         """See :meth:`.scalars.Type.read`."""
@@ -223,7 +234,7 @@ class RandomFaults(Type):
             return Nemesis()
         kinds = given.split(",") if isinstance(given, str) else given
         if not isinstance(kinds, list | tuple) or not all(isinstance(kind, str) for kind in kinds):
-            raise invalid(name, given, "True, kinds such as ['crash', 'partition'], or a Nemesis")
+            raise invalid(name, given, self.takes)
         return Nemesis(kinds=tuple(kind.strip() for kind in kinds if kind.strip()))
 
     def show(self, value: Any) -> str:
@@ -235,6 +246,7 @@ class Extremes(Type):
     """Names of :data:`bench.trial.extremes.EXTREMES`."""
 
     metavar = "NAMES"
+    takes = "text, or a list of names"
 
     def read(self, given: Any, name: str) -> tuple[str, ...]:
         """See :meth:`.scalars.Type.read`."""
@@ -252,6 +264,7 @@ class Parameter(Type):
     """A name and a value. Each protocol has its own type for a name, so the value is read when the trial is built."""
 
     metavar = "NAME=VALUE"
+    takes = "a dictionary such as {'pre_vote': False}, or text such as 'pre_vote=false'"
 
     def read(self, given: Any, name: str) -> tuple[str, Any]:
         """See :meth:`.scalars.Type.read`."""
@@ -263,7 +276,7 @@ class Parameter(Type):
         elif isinstance(given, tuple) and len(given) == 2 and isinstance(given[0], str):
             key, value = given[0], plain(given[1])
         else:
-            raise invalid(name, given, "a dictionary, as in {'pre_vote': False}, or text, as in 'pre_vote=false'")
+            raise invalid(name, given, self.takes)
         if isinstance(value, list | tuple):
             return key, tuple(map(plain, value))
         return key, hide_parameter(f"{key}={value}").partition("=")[2] if key == "env" else value
@@ -279,6 +292,7 @@ class Variable(Type):
     """An environment variable, as ``NAME=FINGERPRINT``; see :mod:`bench.hidden`."""
 
     metavar = "NAME=VALUE"
+    takes = "a dictionary, or text such as 'NAME=VALUE'"
 
     def read(self, given: Any, name: str) -> str:
         """See :meth:`.scalars.Type.read`."""
@@ -286,7 +300,7 @@ class Variable(Type):
             value = plain(given[1])
             return hide(f"{given[0]}={str(value).lower() if isinstance(value, bool) else value}")
         if not isinstance(given, str):  # the message must not quote a secret
-            raise UsageError(f"{name} is invalid: give a dictionary, or text, as in 'NAME=VALUE'")
+            raise UsageError(f"{name} is invalid: give {self.takes}")
         return hide(given)
 
 

@@ -5,16 +5,21 @@ from __future__ import annotations
 import math
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
+from operator import attrgetter
 from typing import Any
 
 from ..results.grid import PART, UNUSED, describe, show
 from ..results.joined import ORIGINS
 from ..results.own import is_own
 from ..results.result import SweepResult
-from ..results.variables import condition_names
+from ..results.variables import variable_names
+from ..spec.declaration import SETTING
+from ..spec.trial_options import TrialOptions
 from ..trial import Result, Trial
 from .metrics import Estimate, Measure, counts
 
+SETTINGS = {name: each.into for name, each in TrialOptions.declared().items() if each.axis == SETTING}
+"""The options that the user can choose, each with the field of a trial that shows its value, if one does."""
 LOADS = ("rate", "clients")
 """Axes that are a load: of an open loop, and of a closed one."""
 CONDITIONS = (
@@ -181,7 +186,7 @@ def conditions_of(groups: Sequence[Group]) -> tuple[str, ...]:
 
 def _is_condition(axis: str, groups: Sequence[Group]) -> bool:
     specs = [group.trials[0].spec for group in groups]
-    if any(axis in spec.params for spec in specs) or axis == "server_regions":
+    if any(axis in spec.params for spec in specs) or SETTINGS.get(axis) == "":
         return False
     if axis.removeprefix("trial.") in ORIGINS:
         return True
@@ -191,12 +196,13 @@ def _is_condition(axis: str, groups: Sequence[Group]) -> bool:
     lines = [line for line in lines_along(axis, groups) if len(line) > 1]
     settings = [[_setting(group.trials[0].spec) for group in line] for line in lines]
     if not settings:  # it changes only together with another axis, as in sweeps that were joined
-        return axis.removeprefix("trial.").removeprefix("load.") in condition_names()
+        name = axis.removeprefix("trial.").removeprefix("load.")
+        return name in variable_names() and name not in ("protocol", "mutant", *SETTINGS)
     return all(each == line[0] for line in settings for each in line)
 
 
 def _setting(spec: Trial) -> tuple[Any, ...]:
-    return spec.protocol, spec.nodes, spec.mutant, spec.params, spec.leader_region
+    return spec.protocol, spec.mutant, spec.params, *(attrgetter(field)(spec) for field in SETTINGS.values() if field)
 
 
 def lines_along(axis: str, groups: Sequence[Group]) -> list[list[Group]]:

@@ -30,14 +30,7 @@ def imports() -> dict[str, set[str]]:
 
 
 def test_no_modules_import_each_other_in_a_circle(imports: dict[str, set[str]]) -> None:
-    """Apart from the exceptions to the layers, which ADR 0034 explains."""
-    contracts = tomllib.loads((ROOT / "pyproject.toml").read_text())["tool"]["importlinter"]["contracts"]
-    (layers,) = (each for each in contracts if each.get("containers") == ["bench"])
-    remaining = {
-        module: {each for each in imported if f"{module} -> {each}" not in layers["ignore_imports"]}
-        for module, imported in imports.items()
-    }
-    TopologicalSorter(remaining).prepare()  # its error names the circle
+    TopologicalSorter(imports).prepare()  # its error names the circle
 
 
 def python(*arguments: str, folder: Path) -> str:
