@@ -23,7 +23,7 @@ from .console import Console
 from .errors import EXIT_VALID, HarnessError, UsageError, unknown_name
 from .report.sentences.phrases import as_sentence, what_it_did
 from .report.sentences.unresolved import open_text
-from .results.store import extra
+from .results.columns import extra
 from .run import session_alive
 from .single.summary import closing_line, print_summary
 from .single.trials import Run, run_trial

@@ -50,8 +50,7 @@ from ..trial import (
     Result,
     Trial,
 )
-from ..trial.claims import allowed_because, excused, stated, withdrawn
-from ..trial.claims import promised as promised
+from ..trial.claims import allowed_because, excused, promised, stated, withdrawn
 from ..trial.clockbound import skew_figures
 from ..trial.happened import happened_in
 from ..trial.harness import Link
@@ -66,8 +65,7 @@ from . import machine
 from .bias import project
 from .judgement import harm_of, timed, verdicts_of
 from .tour_steps import with_step
-from .void import Void, not_preloaded, why_void
-from .void import vacuous as vacuous
+from .void import Void, not_preloaded, vacuous, why_void
 
 Check = Callable[[History, float], Verdict]
 

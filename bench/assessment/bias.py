@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
-from ..metrics.sustained import lacked_clients as lacked_clients
 from ..trial import Bias, MachineBias, NodeCost, Projection, Result
 from ..trial.connections import queueing
 from ..trial.harness import GENERATOR_BUSY, RelayBias

@@ -18,6 +18,7 @@ from ..history.history import CAS, READ, WRITE
 from ..metrics import outage, recovery, tradeoffs
 from ..metrics.overload import overloaded
 from ..metrics.series import period_of
+from ..metrics.silences import maximal_gap_quantile
 from ..network.spec import loses_messages
 from ..runtime import opinions
 from ..subject import subject_of
@@ -113,7 +114,7 @@ def _silence(trial: Trial, record: RunRecord, gap: outage.Unavailability | None)
 
 def _usual_gap_s(record: RunRecord, gap: outage.Unavailability) -> float:
     """The longest time between two answers that random arrivals or an ordinary wait explain."""
-    return max(outage.maximal_gap_quantile(len(record.history), gap.rate), gap.resolution or 0.0)
+    return max(maximal_gap_quantile(len(record.history), gap.rate), gap.resolution or 0.0)
 
 
 def not_preloaded(trial: Trial, record: RunRecord) -> str:

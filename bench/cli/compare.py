@@ -60,7 +60,8 @@ def command(
 ) -> int:
     """Load, compare, show."""
     from ..compare import load
-    from ..compare.comparing import ALPHA, METRICS, compare, with_intervals
+    from ..compare.comparing import ALPHA, compare, with_intervals
+    from ..compare.selection import METRICS
     from ..compare.show import show
     from ..results.files import check_writable
     from ..results.single_runs import locate

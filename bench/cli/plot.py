@@ -8,8 +8,7 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from ..errors import UsageError
-from ..options import LOCAL_PATH, option, verb
-from ..options import names as names
+from ..options import LOCAL_PATH, names, option, verb
 
 if TYPE_CHECKING:
     from ..sweep import SweepResult

@@ -12,12 +12,13 @@ from typing import Literal
 import msgspec
 import numpy as np
 
-from ..metrics.catalog import METRICS
+from ..metrics.catalog import LONGEST_OUTAGE, METRICS, OUTAGE
+from ..metrics.sustained import overloaded
 from ..stats.effects import cliffs_delta, ratio
 from ..stats.intervals import quantile
 from ..stats.significance import FEWEST, exceeds, p_value, trials_needed
 from ..summary import Estimate, Measure
-from ..summary.metrics import LONGEST_OUTAGE, OUTAGE, counts, overloaded, script_measure
+from ..summary.metrics import counts, script_measure
 from ..trial import Result
 from ..trial.capacity import CAPACITY
 from .sides import Side

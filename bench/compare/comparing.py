@@ -16,18 +16,18 @@ import numpy as np
 from .. import display
 from ..checkers import harm as harms
 from ..errors import EXIT_THRESHOLD, EXIT_UNKNOWN, EXIT_VIOLATION, UsageError, worst_exit
+from ..metrics.catalog import LONGEST_OUTAGE, OUTAGE
+from ..metrics.sustained import overloaded
 from ..metrics.terms import metrics_versions
 from ..results.harmed import Harmed
 from ..stats.significance import FEWEST
-from ..summary.metrics import LONGEST_OUTAGE, OUTAGE, overloaded
 from ..summary.outcomes import OVERLOAD, outcomes_of
 from ..trial import promises
 from ..units import plural
 from .changes import Change, Pair
 from .differences import Difference, differences
 from .held_up import HeldUp, held_up
-from .selection import METRICS as METRICS
-from .selection import column_named, left_out, pairs_of
+from .selection import METRICS, column_named, left_out, pairs_of
 from .sides import Side
 
 ALPHA = 0.01

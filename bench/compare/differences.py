@@ -12,10 +12,10 @@ from ..faults.notation import format_fault
 from ..faults.spec import AnyFault
 from ..faults.values import format_latency
 from ..network.latency import Latency
-from ..results.grid import axis_title, listed, show
+from ..results.grid import axis_title, show
 from ..results.hosts import nodes_per_process
 from ..trial import Result
-from ..units import exact_duration, plural
+from ..units import exact_duration, listed, plural
 from .hosts import hosts_differ, hosts_text
 from .sides import Side
 

@@ -4,10 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
-from ..results.grid import listed
 from ..results.hosts import hosts_of
 from ..trial import MachineBias, Result
-from ..units import plural
+from ..units import listed, plural
 
 KIND = ("cores", "cpu", "file_system")
 """The fields of a host that make its kind. One that a side did not record is no difference."""

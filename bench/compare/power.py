@@ -18,7 +18,8 @@ from ..errors import EXIT_THRESHOLD, EXIT_UNKNOWN, UsageError
 from ..metrics.waits import BRIEF
 from ..trial import Latency, Messages, Operations, Recovery, Result, Trial
 from ..units import seconds
-from .comparing import ALPHA, METRICS, Comparison, compare
+from .comparing import ALPHA, Comparison, compare
+from .selection import METRICS
 from .sides import Side, load
 
 CELLS = ("a (simulated)", "b (simulated)", "c (simulated)", "d (simulated)")

@@ -8,9 +8,10 @@ from dataclasses import replace
 from ..checkers.harm import WORDS as HARMS
 from ..errors import unknown_name
 from ..metrics import catalog
+from ..metrics.catalog import LONGEST_OUTAGE, OUTAGE
 from ..metrics.declaration import RATE, SECONDS
 from ..summary.goals import column_in_goal
-from ..summary.metrics import LONGEST_OUTAGE, OUTAGE, Measure, measure, short_names
+from ..summary.metrics import Measure, measure, short_names
 from ..trial.capacity import CAPACITY
 from ..units import listed
 from .changes import Pair

@@ -6,16 +6,17 @@ import math
 from collections.abc import Iterable, Iterator
 
 from ..checkers import harm as harms
+from ..metrics.catalog import LONGEST_OUTAGE, OUTAGE
 from ..report.sentences.numbers import value_text
 from ..report.tables.model import seconds_text
 from ..results import answer
-from ..results.grid import axis_title, listed
+from ..results.grid import axis_title
 from ..results.harmed import UNCHECKED, harm_in
 from ..stats.effects import size_of
 from ..stats.significance import FEWEST, MOST
-from ..summary.metrics import LONGEST_OUTAGE, OUTAGE, Measure, measure, own_measure
+from ..summary.metrics import Measure, measure, own_measure
 from ..trial.capacity import CAPACITY
-from ..units import plural
+from ..units import listed, plural
 from .changes import Change
 from .comparing import Comparison, Verdicts
 from .differences import conditions_text

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Collection
 from typing import Any
 
-from ..results.grid import listed
 from ..runtime import gcs
+from ..units import listed
 
 UNEXPECTED_TERMINATION, PREEMPTED = 2, 3
 """Reasons in Ray's ``NodeDeathInfo``. The others are orderly, as when an autoscaler removes an idle worker."""

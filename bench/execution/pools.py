@@ -22,8 +22,7 @@ from ..runtime import gcs, ownray, receiving
 from ..runtime.embedded import start_forkserver
 from ..runtime.sending import Sender
 from ..waiting import EMPTY_FACTOR, limits, no_worker
-from .cluster import all_reserved, check_simulation, has_cluster
-from .cluster import connect as connect
+from .cluster import all_reserved, check_simulation, connect, has_cluster
 from .executor import RETRIES, ClusterLost, Done, Executor, Lost, Tag
 from .losses import Losses
 from .worker import ENTRY, bundle_of, run_encoded, start_worker

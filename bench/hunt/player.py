@@ -13,7 +13,7 @@ from protocols.family import Glance
 from ..atomic import write_file
 from ..errors import UsageError
 from ..faults.spec import FaultRecord
-from ..report.render import environment
+from ..report.templates import environment
 from ..trial.record import TraceEvent
 from ..units import plural
 from .brief import with_numbers

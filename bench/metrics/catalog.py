@@ -371,7 +371,7 @@ LATENCY_COLUMNS = {
 LATENCIES = tuple(LATENCY_COLUMNS)
 """Also those of each kind of operation. The rules on unserved requests, overload and closed loops hold for them all."""
 OPTIONAL = tuple(each.name for each in (*_OPTIONAL, *_BY_KIND))
-"""The columns that a trial has only if it measured them: see :func:`bench.results.store.extra`."""
+"""The columns that a trial has only if it measured them: see :func:`bench.results.columns.extra`."""
 MEASURED = tuple(each.name for each in _OPTIONAL if not each.name.startswith("held_up"))
 """Those of them that are keys of :attr:`bench.trial.Result.metrics`."""
 CENSORED = {each.name: each.censored_by for each in METRICS.values() if each.censored_by}

@@ -15,8 +15,7 @@ from ..history import NEVER, OK, History
 from ..units import seconds
 from .periods import Period, lengths_outside, touched
 from .requests import LONG, SEVERAL, Requests, Rows
-from .silences import Silences
-from .silences import maximal_gap_quantile as maximal_gap_quantile
+from .silences import Silences, maximal_gap_quantile
 from .waits import BRIEF, idle_periods, watched_from
 
 HEAVY_TAIL = 2

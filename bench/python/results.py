@@ -33,9 +33,9 @@ def load(path: str | Path = "runs", *more: str | Path) -> pd.DataFrame:
     import msgspec
     import pandas as pd
 
+    from ..results.columns import all_columns
     from ..results.joined import join
     from ..results.mirror import fetched
-    from ..results.store import all_columns
     from ..sweep import SweepResult
 
     if more:

@@ -12,8 +12,9 @@ import msgspec
 from protocols.family import Family
 
 from ..assessment import machine
-from ..assessment.assess import by_name, vacuous
+from ..assessment.assess import by_name
 from ..assessment.judgement import harm_of, verdicts_of
+from ..assessment.void import vacuous
 from ..checkers.harm import Harms, total
 from ..checkers.table import model_named
 from ..checkers.verdict import Verdict, Word, merge

@@ -11,8 +11,8 @@ import numpy as np
 import pandas as pd
 
 from ..checkers.harm import WORDS
+from ..results.columns import all_columns
 from ..results.result import observed
-from ..results.store import all_columns
 from ..stats.intervals import interval, share
 from ..trial import Result
 

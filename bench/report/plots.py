@@ -19,11 +19,7 @@ import numpy as np
 
 from ..literal import printable
 from ..stats.intervals import interval
-from .drawings.theme import GRID as GRID
-from .drawings.theme import HEIGHT as HEIGHT
-from .drawings.theme import INK as INK
-from .drawings.theme import PAPER as PAPER
-from .drawings.theme import WIDTH as WIDTH
+from .drawings.theme import GRID, HEIGHT, INK, PAPER, WIDTH
 from .plotting.fonts import ignoring_missing_letters, noting_missing_letters
 from .plotting.labels import as_typed, with_fitting_labels
 from .plotting.scales import nice_log, plain_log, round_steps

@@ -19,7 +19,6 @@ from ..limits import LimitExceeded
 from ..results.answer import Comparison
 from ..results.decision import Ruling
 from ..results.files import damage, warn_once
-from ..results.grid import listed
 from ..results.hosts import hosts_of
 from ..results.result import Conclusion, Panel, SweepResult
 from ..results.store import Description, Row, left_out
@@ -27,7 +26,7 @@ from ..results.stored_trials import read_result
 from ..subject import title_of
 from ..summary import summarize
 from ..trial import Result
-from ..units import plural
+from ..units import listed, plural
 from .benchmark.disturbance import count_disturbed
 from .pages import harm, logs, violations
 from .pages.first_screen import COMMANDS, Opening, opening
@@ -39,7 +38,7 @@ from .plotting.panels import panels as first_panels
 from .sentences import clocks, live, setup, single_trial, warnings
 from .tables import explained, model
 from .tables.stages import stage_table
-from .templates import environment as environment
+from .templates import environment
 from .upgrades import upgrade_conclusion
 
 

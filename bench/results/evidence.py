@@ -20,9 +20,9 @@ from ..errors import UsageError
 from ..history.storage import as_parquet
 from ..trial import Latency, Result, messages
 from ..trial.record import RunRecord
+from ..units import listed
 from . import mirror
-from .grid import listed
-from .mirror import EVIDENCE as EVIDENCE
+from .mirror import EVIDENCE
 
 HISTORY, LOGS = "history.parquet", "logs"
 OF_ALL_TRIALS = ("durable", "floor")

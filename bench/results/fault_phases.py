@@ -4,8 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from ..metrics.catalog import BACK_TO_NORMAL, PHASES
-from ..metrics.catalog import LOSS as LOSS
+from ..metrics.catalog import BACK_TO_NORMAL, LOSS, PHASES
 from ..trial import FaultPhases, Phase, Result
 
 TOO_FEW = "too_few_operations"

@@ -8,15 +8,14 @@ from numbers import Real
 from typing import Any
 
 from ..errors import unknown_name
-from ..metrics.catalog import CENSORED, METRICS, OPTIONAL, metric_of
-from ..metrics.catalog import LATENCIES as LATENCIES
+from ..metrics.catalog import CENSORED, LATENCIES, METRICS, OPTIONAL, metric_of
 from ..trial import Result
 from . import fault_phases, latencies
+from .columns import extra, flat
 from .own import is_own, own_is_maximised
-from .store import extra, flat
 
 Figure = str | Callable[[Result], float | None]
-"""A column of :func:`bench.results.store.flat` (of a pure function: a key of what it returns), or a function of
+"""A column of :func:`bench.results.columns.flat` (of a pure function: a key of what it returns), or a function of
 a result: seconds, a count, a rate; 0 or 1 for whether something happened; infinite for longer than was observed; None
 for not observed."""
 

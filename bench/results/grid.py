@@ -23,7 +23,6 @@ from ..trial import Trial
 from ..trial.params import largest
 from ..trial.presets import axis_preset
 from ..units import check_seconds, parse_duration, rounded_duration, seconds, unit_for
-from ..units import listed as listed
 from .ranges import generated
 
 Point = dict[str, Any]

@@ -9,7 +9,8 @@ from typing import Any, TypeVar
 import msgspec
 
 from ..errors import UsageError
-from .grid import UNUSED, Point, listed
+from ..units import listed
+from .grid import UNUSED, Point
 from .hosts import hosts_of
 from .result import SweepResult
 from .spelling import meaning

@@ -7,7 +7,8 @@ from collections.abc import Callable, Sequence
 from pathlib import Path
 
 from ..errors import UsageError
-from .grid import describe, listed
+from ..units import listed
+from .grid import describe
 from .store import Row
 
 KEY = 12

@@ -12,25 +12,24 @@ import msgspec
 
 from .. import display
 from ..errors import EXIT_HARNESS, EXIT_UNKNOWN, unknown_name, worst_exit
-from ..metrics.catalog import LATENCY_COLUMNS, OPTIONAL, unserved_column
+from ..metrics.catalog import CENSORED, LATENCIES, LATENCY_COLUMNS, OPTIONAL, unserved_column
 from ..trial import Result
 from ..trial.capacity import CAPACITY, RATE
-from ..units import plural
+from ..units import listed, plural
 from . import fault_phases, histories, hosts
 from .answer import Comparison
 from .axis_columns import add_axis_columns
+from .columns import all_columns, extra, metrics
 from .decision import Ruling
-from .figure import LATENCIES as LATENCIES
 from .figure import figure_of
-from .figure import more_is_better as more_is_better
 from .files import without_description
-from .grid import frozen, listed
+from .grid import frozen
 from .keys import row_with
 from .mirror import fetched, shown
 from .own import IDENTITY, own_names
 from .repeats import superseded
 from .searches import asks_capacity, deciding, is_search, with_capacities
-from .store import CENSORED, Description, Row, RunFolder, all_columns, extra, metrics
+from .store import Description, Row, RunFolder
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -127,8 +126,9 @@ class SweepResult:
     def frame(self) -> pd.DataFrame:
         """One row a trial: the axes' values (ranges as tuples), then the figures; times in seconds.
 
-        Columns are those of :func:`bench.results.store.flat` and :func:`bench.results.store.extra`, with ``cell``, the
-        index of the cell, in front. ``hosts`` and ``ran_on`` say where a live trial ran, and ``key`` names the trial.
+        Columns are those of :func:`bench.results.columns.flat` and :func:`bench.results.columns.extra`, with
+        ``cell``, the index of the cell, in front. ``hosts`` and ``ran_on`` say where a live trial ran, and ``key``
+        names the trial.
         An axis or a script's own metric replaces a built-in metric of the same name. If a race repeated disturbed
         trials, the column ``repeated`` marks them, and their repeats count instead.
 

@@ -20,20 +20,14 @@ from ..atomic import replacing, sync, write_file
 from ..errors import UsageError
 from ..files.stored import read_stored
 from ..history.parquet import read_table
-from ..metrics.catalog import CENSORED as CENSORED
 from ..runtime.calibration import Calibration
 from ..stats.looks import Precision
 from ..trial import Result
 from ..trial.capacity import Capacity
 from . import bulk, mirror
-from .columns import all_columns as all_columns
-from .columns import extra as extra
-from .columns import flat as flat
-from .columns import metrics as metrics
-from .columns import schema_of
+from .columns import flat, schema_of
 from .files import damage, has_content, report_damage, warn_once
 from .grid import Point, frozen
-from .lock import alone as alone
 from .upgrades import upgrade_description
 
 COMPACT_AT = 256

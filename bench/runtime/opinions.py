@@ -11,12 +11,7 @@ from protocols.family import Family
 
 from ..checkers.logs.opinions import DEEMS_DOWN, DEEMS_UP, DOWN, UP, Opinions, check
 from ..checkers.verdict import Verdict
-from ..metrics.detection import DEEMED_DOWN as DEEMED_DOWN
-from ..metrics.detection import DEEMED_UP as DEEMED_UP
-from ..metrics.detection import changes
-from ..metrics.detection import disagreement as disagreement
-from ..metrics.detection import lives as lives
-from ..metrics.detection import quality as quality
+from ..metrics.detection import DEEMED_DOWN, changes, lives
 from ..network.spec import loses_messages
 from ..trial import Trial
 from ..trial.record import RunRecord

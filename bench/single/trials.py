@@ -57,8 +57,8 @@ class Run:
 
     def row(self) -> dict[str, Any]:
         """Its metrics, as :func:`load` has them in a row; times in seconds."""
+        from ..results.columns import flat
         from ..results.latencies import columns_by_kind
-        from ..results.store import flat
 
         return flat(self.result) | columns_by_kind(self.result)
 

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
-from ..results.grid import UNUSED, listed
+from ..results.grid import UNUSED
+from ..units import listed
 from .experiment import Experiment
 from .input_notes import input_notes
 

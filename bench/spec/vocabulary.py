@@ -11,7 +11,7 @@ from protocols.family import Family
 
 from ..errors import UsageError, unknown_name
 from ..faults.placeholders import FAULT
-from ..results.grid import UNUSED, listed
+from ..results.grid import UNUSED
 from ..results.ranges import check_stepless
 from ..results.variables import LOAD
 from ..subject import Subject, subject_of
@@ -27,7 +27,7 @@ from ..trial.params import (
     read_param,
     whole_ns,
 )
-from ..units import seconds
+from ..units import listed, seconds
 from .axes import PROTOCOL, Axis
 from .building import programs
 from .declaration import Option

@@ -8,6 +8,7 @@ from functools import cached_property
 from typing import Any
 
 from ..checkers import harm as harms
+from ..metrics.catalog import LONGEST_OUTAGE, OUTAGE, UNSERVED
 from ..results.decision import Difference, Judgement, Risk
 from ..stats.contest import CHALLENGERS, DECIDED, EQUAL, Entry, Form, Reason, standing
 from ..stats.decision import ANSWER, Frequency, Standard
@@ -17,7 +18,7 @@ from .cut_off import only_cut_off
 from .differences import Side, clear_differences, concession
 from .goals import Goal
 from .judging import Finding, Outcome
-from .metrics import LONGEST_OUTAGE, OUTAGE, UNSERVED, Measure, counts, measure
+from .metrics import Measure, counts, measure
 from .outcomes import UNRECOVERED, VIOLATION, VOID, avoidable, has, is_final, set_aside, worst_frequencies
 from .promises import risk_of, stronger_than
 from .unresolved import OpenBound, often_beyond

@@ -8,10 +8,9 @@ import msgspec
 import numpy as np
 
 from ..metrics import histograms
-from ..metrics.catalog import OVERALL_LATENCIES
+from ..metrics.catalog import OVERALL_LATENCIES, THROUGHPUT, UNSERVED
 from ..trial import Latency, Result
 from .cells import Group
-from .metrics import THROUGHPUT, UNSERVED
 
 REGION, OPERATION = PARTS = ("region", "operation")
 METRICS = (*OVERALL_LATENCIES, THROUGHPUT, UNSERVED)

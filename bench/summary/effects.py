@@ -7,13 +7,13 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from ..checkers import harm as harms
-from ..metrics.catalog import LATENCIES, LOSS, STALENESS
+from ..metrics.catalog import LATENCIES, LONGEST_OUTAGE, LOSS, OUTAGE, STALENESS, THROUGHPUT, UNSERVED
 from ..metrics.longest_outage import had_fault
 from ..stats.decision import Frequency
 from ..trial.capacity import CAPACITY
 from .cells import Group, conditions_of
 from .choice import Decision
-from .metrics import LONGEST_OUTAGE, OUTAGE, THROUGHPUT, UNSERVED, Measure, measure
+from .metrics import Measure, measure
 from .outcomes import IN_THE_MEDIAN, OVERLOAD, UNPROVEN, UNRECOVERED, VIOLATION, frequencies, has
 from .service import STOPPED, service_of, stopped_trials
 from .trends import Change, Trend, in_order, is_ordered, trends_of

@@ -16,14 +16,14 @@ from typing import Protocol
 
 from ..checkers.harm import WORDS as HARMS
 from ..errors import UsageError, unknown_name
-from ..metrics.catalog import ANY_HARM, metric_of
+from ..metrics.catalog import ANY_HARM, LONGEST_OUTAGE, metric_of
 from ..trial import Result
 from ..trial.programs import OWN_METRIC
 from ..units import parse_duration, seconds
 from .bounds import Limits
 from .cells import Group
 from .judging import Finding, Outcome, forbidden, judge, ruled_out_by
-from .metrics import LONGEST_OUTAGE, Measure, column_of, own_measure, script_measure, short_names
+from .metrics import Measure, column_of, own_measure, script_measure, short_names
 
 MONTH, SHARE, NONE, ALLOW = "month", "share", "no ", "allow "
 MORE = (">=", ">", "≥")

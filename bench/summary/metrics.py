@@ -13,19 +13,23 @@ import numpy as np
 
 from ..checkers import harm as harms
 from ..errors import UsageError, nearest_name
-from ..metrics.catalog import CENSORED, LATENCIES, METRICS, OPTIONAL, metric_of
-from ..metrics.catalog import LONGEST_OUTAGE as LONGEST_OUTAGE
-from ..metrics.catalog import OUTAGE as OUTAGE
-from ..metrics.catalog import THROUGHPUT as THROUGHPUT
-from ..metrics.catalog import UNSERVED as UNSERVED
+from ..metrics.catalog import (
+    CENSORED,
+    LATENCIES,
+    LONGEST_OUTAGE,
+    METRICS,
+    OPTIONAL,
+    OUTAGE,
+    metric_of,
+)
 from ..metrics.declaration import unit_of
 from ..metrics.longest_outage import longest_outage
 from ..metrics.ranges import detected, range_of
-from ..metrics.sustained import overloaded as overloaded
+from ..metrics.sustained import overloaded
+from ..results.columns import metrics
 from ..results.figure import figure_of
 from ..results.grid import axis_title
 from ..results.own import is_own, own_is_maximised
-from ..results.store import metrics
 from ..stats.intervals import interval, quantile
 from ..stats.significance import below
 from ..trial import Result

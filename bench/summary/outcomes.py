@@ -6,10 +6,12 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import TypeVar
 
 from ..checkers import harm as harms
+from ..metrics.catalog import UNSERVED
+from ..metrics.sustained import overloaded
 from ..results.harmed import unchecked
 from ..stats.decision import Frequency
 from ..trial import Result
-from .metrics import UNSERVED, counts, overloaded, script_measure
+from .metrics import counts, script_measure
 
 Key = TypeVar("Key")
 

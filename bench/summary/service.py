@@ -6,11 +6,12 @@ import math
 from statistics import median_high
 
 from ..faults.spec import NO_FAILURES
+from ..metrics.catalog import LONGEST_OUTAGE
 from ..metrics.ranges import detected
+from ..metrics.sustained import overloaded
 from ..trial import ClientOutage, Result
 from ..units import seconds
 from .cells import Group
-from .metrics import LONGEST_OUTAGE, overloaded
 from .percentiles import histograms_of
 
 SERVES, RECOVERS, PARTLY = "serves", "recovers", "serves in part"

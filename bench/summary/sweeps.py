@@ -10,10 +10,9 @@ from functools import cached_property
 from ..checkers import harm as harms
 from ..errors import UsageError
 from ..faults.spec import LOAD_CHANGES
-from ..metrics.catalog import CATCH_UP, FELL_BEHIND
+from ..metrics.catalog import CATCH_UP, FELL_BEHIND, LONGEST_OUTAGE, LOSS, OUTAGE, THROUGHPUT, UNSERVED
 from ..metrics.longest_outage import had_fault
 from ..results.decision import Ruling
-from ..results.fault_phases import LOSS
 from ..results.result import SweepResult
 from ..stats.contest import DECIDED, EQUAL, UNDECIDED, Form
 from ..subject import subject_of
@@ -25,7 +24,7 @@ from .choice import Decision, decide
 from .effects import OUTAGES, SPEED, Effects, effects_of
 from .goals import Goal, goal_of
 from .judging import Outcome
-from .metrics import LONGEST_OUTAGE, OUTAGE, THROUGHPUT, UNSERVED, Measure, columns_named, measure, script_measure
+from .metrics import Measure, columns_named, measure, script_measure
 from .outcomes import IN_THE_MEDIAN, outcomes_of
 from .varied import BUSIEST, descriptive_metrics, metrics_of_varied
 

@@ -9,6 +9,7 @@ from numbers import Real
 from typing import Any
 
 from ..errors import UsageError
+from ..metrics.catalog import THROUGHPUT, UNSERVED
 from ..stats.decision import Standard, is_above
 from ..stats.effects import paired_ratio
 from ..stats.sample import Sample
@@ -16,7 +17,7 @@ from ..stats.significance import ALPHA, FEWEST, trend
 from ..stats.spread import shared_spread
 from ..units import parse_duration
 from .cells import Group, lines_along
-from .metrics import THROUGHPUT, UNSERVED, Estimate, Measure
+from .metrics import Estimate, Measure
 
 LARGE = 2.0
 """Medians that differ by this factor are mentioned even if the trials do not show the change."""

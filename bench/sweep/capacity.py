@@ -25,7 +25,7 @@ from ..assessment.bottleneck import (
 )
 from ..metrics.overload import LEAST_EXCESS
 from ..platforms import usable_cores
-from ..results.grid import Cell, Point, listed, same
+from ..results.grid import Cell, Point, same
 from ..results.store import Search
 from ..stats.knee import KneeSearch, rounded
 from ..subject import subject_of
@@ -36,6 +36,7 @@ from ..trial.capacity import HEADROOM, MAX, RATE, Capacity
 from ..trial.connections import queueing
 from ..trial.durations import round_trip_s
 from ..trial.in_flight import in_flight
+from ..units import listed
 from .generators import Generators, more_generators, with_added
 from .plan import CellJob
 from .probes import bounds_of, sustained

@@ -13,7 +13,7 @@ import msgspec
 
 from ..errors import UsageError, unknown_name
 from ..faults.placeholders import FAULT, fills, placeholders
-from ..results.grid import UNUSED, Build, axis_title, listed
+from ..results.grid import UNUSED, Build, axis_title
 from ..spec import sentences
 from ..spec.alike import SAME_CLIENTS, beside_a_program
 from ..spec.axes import PROTOCOL, axis_words, typed_axes
@@ -30,6 +30,7 @@ from ..spec.variants import FLAG
 from ..subject import protocol_of, subject_of
 from ..trial import ServiceTimes, Trial
 from ..trial.capacity import MAX, RATE
+from ..units import listed
 from . import scripts
 from .capacity import SEARCHES
 from .probes import probing

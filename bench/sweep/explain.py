@@ -12,8 +12,8 @@ from typing import TYPE_CHECKING, Any
 from ..errors import UsageError
 from ..plugins import protocol_names
 from ..provenance import ROOT
-from ..results.grid import in_seconds, listed, resolve
-from ..units import parse_duration, rounded_duration, seconds
+from ..results.grid import in_seconds, resolve
+from ..units import listed, parse_duration, rounded_duration, seconds
 
 if TYPE_CHECKING:
     from .api import Sweep

@@ -8,11 +8,12 @@ from typing import TYPE_CHECKING, Any
 
 from msgspec.structs import replace
 
-from ..results.grid import listed, show
+from ..results.grid import show
 from ..stats import wording
 from ..stats.contest import best_of
 from ..stats.decision import ANSWER
 from ..stats.sample import Sample
+from ..units import listed
 from .panels import one_world
 
 if TYPE_CHECKING:

@@ -171,7 +171,8 @@ def _draw(cells: Sequence[Compared], x: str, label: str, log: bool) -> Figure:
     from matplotlib.lines import Line2D
     from matplotlib.ticker import LogLocator, NullFormatter
 
-    from ..report.plots import HEIGHT, INK, WIDTH, style
+    from ..report.drawings.theme import HEIGHT, INK, WIDTH
+    from ..report.plots import style
     from ..report.plotting.scales import plain_number
 
     values = list(dict.fromkeys(each.point[x] for each in cells))

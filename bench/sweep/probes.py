@@ -10,10 +10,10 @@ from typing import Any
 import msgspec
 
 from ..faults.load import injected
+from ..metrics.catalog import THROUGHPUT, UNSERVED
 from ..metrics.sustained import MOST_UNSERVED, why_not_sustained
 from ..subject import subject_of
 from ..summary.goals import Goal
-from ..summary.metrics import THROUGHPUT, UNSERVED
 from ..trial import Result, Trial
 from ..trial.capacity import CAPACITY, MAX, RATE
 from ..trial.durations import durations, round_trip_s

@@ -12,13 +12,13 @@ from typing import TYPE_CHECKING, Any, Protocol, TextIO
 
 from ..checkers import harm as harms
 from ..literal import printable
-from ..metrics.catalog import metric_of
+from ..metrics.catalog import LATENCIES, metric_of
 from ..metrics.declaration import RATE, SECONDS
-from ..results.figure import LATENCIES, figure_of, more_is_better
+from ..results.columns import all_columns
+from ..results.figure import figure_of, more_is_better
 from ..results.grid import Cell, axis_title, show, spaced
 from ..results.harmed import unchecked
 from ..results.own import is_own, own_is_maximised
-from ..results.store import all_columns
 from ..trial import Result, promises
 from ..units import plural
 

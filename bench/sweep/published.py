@@ -21,9 +21,10 @@ from ..errors import UsageError
 from ..files.stored import read_stored
 from ..report.sentences.basis import basis
 from ..results.bulk import BulkFiles, Lost
+from ..results.columns import all_columns
 from ..results.decision import Ruling
 from ..results.grid import Cell, frozen
-from ..results.store import Row, all_columns
+from ..results.store import Row
 from ..trial import Result
 from .upgrades import upgrade_provenance
 

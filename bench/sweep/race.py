@@ -11,13 +11,14 @@ from typing import Generic
 
 from ..assessment.machine import worth_repeating
 from ..execution.plan import J, Plan
-from ..results.grid import Cell, listed
+from ..results.grid import Cell
 from ..results.repeats import MOST_REPEATS
 from ..results.result import SweepResult
 from ..stats.contest import UNDECIDED
 from ..summary import Decision, Group, summarize
 from ..summary.disturbance import disturbances_of
 from ..trial import Result
+from ..units import listed
 from .plan import CellJob
 
 BUDGET_S = 600.0

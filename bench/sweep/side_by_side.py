@@ -51,7 +51,8 @@ def panel(frame: pd.DataFrame, axis: str, x_label: str, metrics: Sequence[Plotte
         import numpy as np
         from matplotlib.figure import Figure
 
-        from ..report.plots import INK, PAPER, WIDTH, style
+        from ..report.drawings.theme import INK, PAPER, WIDTH
+        from ..report.plots import style
 
         values, worlds = list(frame[axis].unique()), _worlds(frame)
         width = 0.8 / len(worlds)

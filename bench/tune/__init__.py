@@ -11,9 +11,10 @@ A script declares a :class:`Study` and calls :func:`main`::
 from ..spec.study_options import TuneOptions
 from .api import tune
 from .command import main
+from .declarations import Choice, Constraint, Default, Objective, Rate, Real, Searched, Whole
 from .frames import StudyRun
 from .outcome import StudyResult
-from .study import Choice, Constraint, Default, Objective, Rate, Real, Searched, Study, Whole
+from .study import Study
 from .system_limits import Accepts
 
 __all__ = [

@@ -10,27 +10,30 @@ from statistics import NormalDist
 import numpy as np
 
 from ..checkers.harm import WORDS as HARMS
+from ..metrics.catalog import LATENCIES
+from ..metrics.sustained import overloaded
 from ..report.sentences import wording
-from ..report.sentences.recommendation import outcome_noun, outcome_text
+from ..report.sentences.phrases import outcome_noun, outcome_text
 from ..report.tables.model import number_text, seconds_text
 from ..results.decision import Judgement
-from ..results.figure import LATENCIES
-from ..results.grid import listed as in_a_list
 from ..results.harmed import UNCHECKED, harm_in
 from ..stats.contest import DECIDED, EQUAL, UNDECIDED
 from ..stats.intervals import LEVEL
 from ..stats.significance import exceeds
+from ..stats.wording import quoted
 from ..summary import Group
-from ..summary.metrics import cost, overloaded, stalled
+from ..summary.metrics import cost, stalled
+from ..units import listed as in_a_list
 from ..units import plural
 from . import metrics
 from .conditions import by_condition, under
 from .confirming import NOT_HELD, OUTSIDE, Again, Contest, apart
+from .declarations import Objective, Point, Searched
 from .goals import labels_of
 from .log import harm_of
 from .outcome import Comparison, Estimate, Finalist, Kept, StudyResult, interval_name
 from .search import excess
-from .study import YOURS, Objective, Point, Searched, Study, shown_name
+from .study import YOURS, Study, shown_name
 from .unresolved import open_constraints
 
 
@@ -188,7 +191,7 @@ def beside_its_rival(contest: Contest, found: Sequence[Finalist], best: Finalist
 def _quoted(names: Sequence[str]) -> str:
     """Some settings in a sentence. One with several parameters has commas of its own."""
     named = names if len(names) <= NAMED else names[: NAMED - 1]
-    some = map(wording.quoted, named)
+    some = map(quoted, named)
     return in_a_list([*some, *[f"{len(names) - len(named)} other settings"] * (len(names) > len(named))])
 
 

@@ -20,32 +20,31 @@ from ..provenance import provenance
 from ..report.sentences import lost_hosts
 from ..report.sentences.reservations import reservations
 from ..results import mirror
-from ..results.grid import axis_title, listed
+from ..results.grid import axis_title
 from ..results.lock import alone
 from ..results.store import RunFolder
 from ..spec.study_options import TuneOptions
 from ..sweep.phases import stopped_before_report
 from ..sweep.preparing import default_folder, typed_name
 from ..sweep.race import BUDGET_S
-from ..units import plural, were
+from ..units import listed, plural, were
 from . import advice, feasibility, racing, stability, steps
 from .confirming import Again, Contest
+from .declarations import Searched
 from .described import settled_by
-from .dryrun import dry_run as dry_run
+from .dryrun import dry_run
 from .estimate import warned
 from .goals import labels_of
 from .limiting import limits
 from .live import LiveResult, again_live
 from .log import Log, Measurement
 from .measuring import Measuring, Wanted
-from .options import begun, echo_files, files_read, unused_settings
-from .options import check as check
-from .options import resolve as resolve
+from .options import begun, check, echo_files, files_read, resolve, unused_settings
 from .outcome import FILE, ObjectiveNote, StudyResult, tried
 from .progress import Progress, make_progress
 from .sampling import sample
 from .sensitivity import sensitivity
-from .study import Searched, Study
+from .study import Study
 from .sustained import Sustaining
 from .system_limits import to_paste
 from .width import Generations

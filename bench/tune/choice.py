@@ -15,8 +15,9 @@ from ..stats.intervals import quantile
 from ..stats.sample import Sample
 from ..summary.metrics import Estimate, beats, cost
 from . import metrics
+from .declarations import Objective
 from .log import Measurement
-from .study import Objective, Study
+from .study import Study
 
 Estimates = Sequence[Estimate | None]
 """Of one candidate, one for each objective."""

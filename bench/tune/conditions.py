@@ -6,8 +6,9 @@ from collections.abc import Collection, Sequence
 
 from ..faults.placeholders import FAULT, NONE
 from ..results.grid import describe
+from .declarations import Point
 from .log import Measurement
-from .study import Point, Study
+from .study import Study
 
 
 def by_condition(found: Sequence[Measurement]) -> list[Sequence[Measurement]]:

@@ -10,6 +10,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
 
+from ..metrics.catalog import LONGEST_OUTAGE, OUTAGE
 from ..results.decision import Difference, Judgement
 from ..stats.contest import EQUAL, Entry, Standing, best_of
 from ..stats.decision import ANSWER, Frequency
@@ -25,11 +26,12 @@ from ..summary.promises import risk_of
 from . import metrics
 from .choice import costs_of, pareto, samples_in, samples_of, standing_of
 from .conditions import by_condition
+from .declarations import Objective, Point
 from .log import Measurement, harm_of, same_point, written
 from .measuring import Wanted
 from .outcome import Estimate, Finalist, Kept, fresh_seeds
 from .search import MOST_VOID, STUCK, VIOLATIONS, Candidate, Search, broken_flags, finalists, hardest, same_setting
-from .study import YOURS, Objective, Point, Study
+from .study import YOURS, Study
 from .tie_break import safest
 from .unresolved import best_in_doubt, finding_of, open_constraints
 
@@ -220,8 +222,8 @@ class Contest:
 
     def _ranked(self, objective: Objective) -> Objective:
         trials = (metrics.results(metrics.worst_parts(self.rows[at].found, objective)[0]) for at in self.safe)
-        if objective.figure == summary.LONGEST_OUTAGE and only_cut_off(trials):
-            return replace(objective, figure=summary.OUTAGE, label="outage of all requests")
+        if objective.figure == LONGEST_OUTAGE and only_cut_off(trials):
+            return replace(objective, figure=OUTAGE, label="outage of all requests")
         return objective
 
     def _entry(self, at: int, bad: Sequence[str]) -> Entry:

@@ -9,11 +9,13 @@ from itertools import groupby
 from statistics import median
 from typing import TYPE_CHECKING, Any
 
-from ..report.plots import INK, WIDTH, style
+from ..report.drawings.theme import INK, WIDTH
+from ..report.plots import style
 from ..report.plotting.labels import as_typed
 from ..report.sentences.phrases import capitalized
-from ..results.grid import axis_title, listed, show
+from ..results.grid import axis_title, show
 from ..results.result import Panel
+from ..units import listed
 from .curve import Curve
 from .outcome import StudyResult
 

@@ -14,6 +14,7 @@ from .. import limits
 from ..errors import UsageError
 from ..faults.placeholders import FAULT, fills, placeholders, typed_axis
 from ..faults.spec import length_of
+from ..metrics.catalog import LONGEST_OUTAGE
 from ..results.grid import axis_title, resolve
 from ..run import prepare
 from ..spec import sentences
@@ -24,19 +25,20 @@ from ..spec.layers import Spec
 from ..spec.resolving import trial_at
 from ..spec.scalars import is_number
 from ..spec.structures import Fault
-from ..spec.study_options import TuneOptions
+from ..spec.study_options import Sampler, TuneOptions
 from ..spec.trial_options import flag
 from ..subject import subject_of
-from ..summary.metrics import LONGEST_OUTAGE, column_of
+from ..summary.metrics import column_of
 from ..trial import Trial
 from ..trial.capacity import MAX, RATE
 from ..trial.claims import stated
 from ..trial.params import default_of
 from ..units import UnitMissing, seconds
 from . import metrics
+from .declarations import Choice, Default, Objective, Point, Range, Real, Whole
 from .outcome import StudyResult
 from .runtimes import corners, sized_for_live
-from .study import Choice, Default, Objective, Point, Range, Real, Sampler, Study, Whole
+from .study import Study
 
 NODES = "nodes"
 WIDE = 5

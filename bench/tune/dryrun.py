@@ -7,11 +7,12 @@ from ..spec.study_options import TuneOptions
 from ..sweep.race import BUDGET_S
 from ..units import plural
 from .conditions import condition_text
+from .declarations import Choice, Range
 from .described import settled_by
 from .estimate import confirming, told
 from .options import check, resolve, unused_settings
 from .runtimes import corners
-from .study import LONG_S, YOURS, Choice, Range, Study, shown_name
+from .study import LONG_S, YOURS, Study, shown_name
 from .sustained import rate_parameter
 
 

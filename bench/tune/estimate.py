@@ -15,9 +15,10 @@ from ..subject import subject_of
 from ..trial import Trial
 from ..units import in_words
 from .choice import aims_of
+from .declarations import Choice
 from .runtimes import corners
 from .starts import starts
-from .study import Choice, Study
+from .study import Study
 
 LONG_S = 1800.0
 """From here on less is offered."""

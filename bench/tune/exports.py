@@ -9,6 +9,7 @@ from ..errors import UsageError
 from ..report.pages import markdown
 from ..report.pages.downloads import frame_csv
 from ..report.render import draw_png
+from ..report.tables.table_files import plain
 from ..results import mirror
 from . import benchmark
 from .frames import StudyRun
@@ -52,13 +53,13 @@ def _markdown(result: StudyResult, folder: Path, figures: Path) -> str:
     ]
     top, live = opening(result, folder), LiveResult.load(folder)
     details = [*top.rest, *result.details, *(each.text for each in result.comparisons), *result.biases]
-    parts = [f"## {markdown.plain(result.question)}", *markdown.first_screen(top)]
-    parts += [f"⚠️ {markdown.plain(line)}" for line in top.warnings]
+    parts = [f"## {plain(result.question)}", *markdown.first_screen(top)]
+    parts += [f"⚠️ {plain(line)}" for line in top.warnings]
     if result.violations:
         parts.append(f"⚠️ Trials that violated a safety property: {result.violations}.")
-    parts += [f"```\n{result.paste}\n```" * bool(result.paste), *map(markdown.plain, result.steps)]
-    parts += map(markdown.plain, () if live is None else live.answer)
+    parts += [f"```\n{result.paste}\n```" * bool(result.paste), *map(plain, result.steps)]
+    parts += map(plain, () if live is None else live.answer)
     parts += markdown.plots(drawn[:1])
-    parts.append(markdown.folded("Details", ["\n".join(f"- {markdown.plain(line)}" for line in details)]))
+    parts.append(markdown.folded("Details", ["\n".join(f"- {plain(line)}" for line in details)]))
     parts.append(markdown.folded("More plots", markdown.plots(drawn[1:])))
     return "\n\n".join(filter(None, parts)) + "\n"

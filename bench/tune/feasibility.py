@@ -18,11 +18,12 @@ from . import metrics
 from .advice import value_text
 from .conditions import by_condition
 from .confirming import Again, Contest, apart
+from .declarations import Constraint, Searched
 from .goals import key_of, loosened, name_of, rides_out
 from .outcome import Estimate, Finalist
 from .rates import pooled
 from .search import Candidate, Search, broken_flags, excesses, finalists, hardest, with_aside
-from .study import YOURS, Constraint, Searched, Study
+from .study import YOURS, Study
 
 LIKELY = 2
 """Candidates of a weaker wish: they were given up early, so the best of them may be so by luck."""

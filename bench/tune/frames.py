@@ -7,8 +7,8 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from .. import display
+from ..results.columns import all_columns
 from ..results.own import IDENTITY
-from ..results.store import all_columns
 from ..stats.contest import Form
 from .log import Log
 from .outcome import StudyResult, point_of

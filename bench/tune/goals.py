@@ -17,8 +17,9 @@ from ..summary.goals import PERIODS, SHARE, Bound, Goal, share_text
 from ..summary.metrics import short_names
 from ..units import rounded_duration
 from . import metrics
+from .declarations import Constraint, Objective, Rate, Searched
 from .searched import searched_in
-from .study import Constraint, Objective, Rate, Searched, Study
+from .study import Study
 
 BREACH = "a breach of "
 WIDER = 1.25

@@ -5,17 +5,17 @@ from __future__ import annotations
 import math
 from collections.abc import Sequence
 
-from ..report.sentences.recommendation import outcome_noun
-from ..results.grid import listed
-from ..units import plural
+from ..report.sentences.phrases import outcome_noun
+from ..units import listed, plural
 from . import metrics
 from .conditions import by_condition, conditions_text, under
 from .confirming import Again
+from .declarations import Point, Searched
 from .goals import labels_of
 from .log import Measurement
 from .outcome import Finalist
 from .search import ALWAYS, Search, excesses, signed, value
-from .study import Point, Searched, Study
+from .study import Study
 
 
 def limits(study: Study, search: Search, rows: Sequence[Again], best: Finalist | None) -> list[str]:

@@ -27,8 +27,9 @@ from ..results.repeats import MOST_REPEATS, key_of
 from ..results.store import Row, RunFolder
 from ..trial import Result, Trial
 from ..trial.bulk import has_bulk
+from .declarations import Point
 from .log import Log, Measurement, Number, written
-from .study import Point, Study
+from .study import Study
 from .versions import bundle_for, samples, script_hash
 from .width import Room, seeds_at_once
 from .worker import call_encoded, call_of, returned

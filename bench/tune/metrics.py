@@ -7,12 +7,13 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
 from ..checkers.harm import WORDS as HARMS
-from ..results.figure import LATENCIES, figure_of
+from ..metrics.catalog import LATENCIES, LONGEST_OUTAGE, OUTAGE
+from ..results.figure import figure_of
 from ..results.grid import axis_title
 from ..stats.decision import Frequency
 from ..stats.rare import MONTH_S
 from ..summary.judging import forbidden
-from ..summary.metrics import LONGEST_OUTAGE, OUTAGE, Estimate, Reading, cost, measure, short_names
+from ..summary.metrics import Estimate, Reading, cost, measure, short_names
 from ..summary.outcomes import (
     IN_THE_MEDIAN,
     RISKS,
@@ -26,8 +27,9 @@ from ..summary.outcomes import (
 from ..summary.promises import harm_promises
 from ..trial import Result
 from .conditions import by_condition
+from .declarations import Constraint, Objective, Rate, Searched
 from .log import Measurement
-from .study import Constraint, Objective, Rate, Searched, Study
+from .study import Study
 
 NAMES = {OUTAGE: "outage", LONGEST_OUTAGE: "outage", "harmful": "harm"}
 NAMES |= {name: f"{axis_title(name)} latency" for name in LATENCIES}

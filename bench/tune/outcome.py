@@ -15,6 +15,7 @@ from ..files.stored import read_stored
 from ..report.sentences.wording import MARKS
 from ..results.decision import Judgement
 from ..results.files import has_content, without_description
+from ..spec.study_options import Sampler
 from ..stats.contest import Form
 from ..stats.intervals import LEVEL, Interval, interval
 from ..stats.rare import Lengths
@@ -26,7 +27,7 @@ from .curve import Curve
 from .log import Number, harm_of, read, written
 from .resampling import Stability
 from .search import ALWAYS, Search
-from .study import YOURS, Sampler, Study, shown_name
+from .study import YOURS, Study, shown_name
 from .upgrades import upgrade_study
 
 SCHEMA_VERSION = 1

@@ -13,14 +13,14 @@ from ..checkers.harm import Harm
 from ..report.pages.first_screen import Opening
 from ..report.render import deciding, draw, write_page
 from ..report.sentences.basis import basis
-from ..report.sentences.recommendation import outcome_noun
-from ..report.tables.model import Cell, Column, Table
+from ..report.sentences.phrases import outcome_noun
 from ..report.templates import environment
 from ..results import mirror
 from ..results.answer import Choice, Comparison, Metric, Source, words
 from ..results.grid import axis_title, show
 from ..results.harmed import Harmed, harm_in
 from ..results.stored_trials import read_result
+from ..results.table import Cell, Column, Table
 from ..stats.contest import EQUAL, UNDECIDED
 from ..units import plural
 from . import benchmark

@@ -8,7 +8,8 @@ import textwrap
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
-from ..report.plots import INK, PAPER, WIDTH, style
+from ..report.drawings.theme import INK, PAPER, WIDTH
+from ..report.plots import style
 from ..report.plotting.labels import as_typed
 from ..report.plotting.scales import plain_number
 from ..results.grid import axis_title

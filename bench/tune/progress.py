@@ -11,10 +11,11 @@ from ..trial import promises
 from ..units import plural
 from . import metrics
 from .advice import value_text
+from .declarations import Searched
 from .log import Measurement, sample
 from .outcome import Estimate
 from .search import Search
-from .study import SEEN, Searched, Study
+from .study import SEEN, Study
 
 LINE_EVERY_S = 5.0
 

@@ -6,8 +6,9 @@ import math
 from collections.abc import Sequence
 
 from ..stats.rare import Often, at_most, counted
+from .declarations import Constraint
 from .log import Measurement
-from .study import SEEN, Constraint
+from .study import SEEN
 
 MOST = 9.0
 """Orders of magnitude beyond a bound: more make no difference."""

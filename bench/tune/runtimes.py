@@ -7,7 +7,8 @@ from dataclasses import replace
 from itertools import islice, product
 
 from ..errors import UsageError, unknown_name
-from .study import Choice, Point, Study
+from .declarations import Choice, Point
+from .study import Study
 
 RUNTIMES = ("sim", "ray")
 MOST_CORNERS = 4096

@@ -8,8 +8,9 @@ from typing import TYPE_CHECKING, NamedTuple
 from . import search
 from .confirming import Again, Contest, Measure, again
 from .curve import Curve
+from .declarations import Point
 from .feasibility import runners_up
-from .study import Point, Study
+from .study import Study
 from .tie_break import reserves
 from .width import Generations
 

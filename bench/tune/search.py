@@ -22,11 +22,12 @@ from ..summary.outcomes import FATAL
 from . import metrics
 from .choice import pareto
 from .conditions import by_condition
+from .declarations import Choice, Constraint, Objective, Point, Whole
 from .log import Measurement, same_point
 from .measuring import Wanted
 from .rates import beyond_doubt, over, rate_of
 from .starts import between, rounded, starts
-from .study import Choice, Constraint, Objective, Point, Study, Whole
+from .study import Study
 from .width import Generations
 
 if TYPE_CHECKING:

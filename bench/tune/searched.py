@@ -8,7 +8,8 @@ from collections.abc import Collection
 from ..errors import UsageError
 from ..results.grid import axis_title
 from ..summary.goals import key_from, terms_of
-from .study import Choice, Objective, Searched, Study
+from .declarations import Choice, Objective, Searched
+from .study import Study
 
 LOWEST = ("lowest", "fewest", "least", "smallest", "shortest")
 HIGHEST = ("highest", "most", "largest", "longest", "slowest")

@@ -14,9 +14,10 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
+from .declarations import Searched
 from .outcome import Influence
 from .search import ALWAYS, WORST, Candidate, Search, distributions, quiet
-from .study import Searched, Study
+from .study import Study
 
 if TYPE_CHECKING:
     import optuna

@@ -12,8 +12,9 @@ from itertools import product
 
 import numpy as np
 
+from .declarations import Choice, Constraint, Point, Real
 from .goals import rides_out
-from .study import Choice, Constraint, Point, Real, Study
+from .study import Study
 
 STEPS = 40
 """Halvings of a range."""

@@ -8,9 +8,10 @@ from itertools import pairwise
 
 from .advice import value_text
 from .choice import knee
+from .declarations import Objective
 from .outcome import Finalist
 from .search import signed
-from .study import Objective, Study
+from .study import Study
 
 
 def told(found: Sequence[Finalist], study: Study) -> list[str]:

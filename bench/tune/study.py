@@ -13,25 +13,14 @@ from ..bundle.functions import name_of
 from ..errors import UsageError, unknown_name
 from ..execution.worker import ENTRY, THEN
 from ..results.figure import Figure
-from ..results.figure import figure_of as figure_of
 from ..results.grid import axis_title, show
 from ..spec.axes import Axis, axes_from
 from ..spec.keywords import check_axes, separated, title
 from ..spec.layers import Spec, protocols_from
-from ..spec.study_options import Sampler as Sampler
-from ..spec.study_options import TuneOptions
+from ..spec.study_options import Sampler, TuneOptions
 from ..trial import Result, Trial
 from ..units import nanoseconds
-from .declarations import Choice as Choice
-from .declarations import Constraint as Constraint
-from .declarations import Default as Default
-from .declarations import Objective as Objective
-from .declarations import Point as Point
-from .declarations import Range as Range
-from .declarations import Rate as Rate
-from .declarations import Real as Real
-from .declarations import Searched as Searched
-from .declarations import Whole as Whole
+from .declarations import Choice, Constraint, Default, Objective, Point, Range, Rate, Searched, Whole
 
 if TYPE_CHECKING:
     from pathlib import Path

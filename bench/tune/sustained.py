@@ -12,22 +12,22 @@ from dataclasses import replace
 from typing import Any
 
 from ..errors import UsageError
+from ..metrics.catalog import LATENCIES, UNSERVED
 from ..metrics.sustained import MOST_UNSERVED, why_not_sustained
 from ..report.tables.model import seconds_text
-from ..results.figure import LATENCIES
 from ..stats.knee import KneeSearch
-from ..summary.metrics import UNSERVED
 from ..summary.metrics import measure as measure_of
 from ..trial import Trial
 from ..units import plural, seconds
 from . import metrics
 from .confirming import Again, Contest, Measure
+from .declarations import Choice, Point, Real, Whole
 from .fit.space import round_values
 from .log import Measurement, same_point
 from .outcome import fresh_seeds
 from .runtimes import corners
 from .starts import rounded
-from .study import LONG, Choice, Point, Real, Study, Whole
+from .study import LONG, Study
 
 STEP = 1.04
 """Below a rate that did not hold, the highest one that does is found to within this factor."""

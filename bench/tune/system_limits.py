@@ -7,7 +7,8 @@ from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any
 
 from ..errors import UsageError, unknown_name
-from .study import YOURS, Default, Point, Range
+from .declarations import Default, Point, Range
+from .study import YOURS
 
 if TYPE_CHECKING:
     from ..trial import Trial
@@ -26,7 +27,7 @@ class Accepts:
         trial: called as :attr:`.study.Study.trial`, returns the trial of the system itself; ``--live`` runs it.
         sign: between a key and its value where the system reads them.
         rides_out: the longest stall that a candidate rides out, where the system differs from the study's protocol; see
-            :class:`.study.Rate`.
+            :class:`.declarations.Rate`.
         written: the keys and values as the system's configuration has them; None: a line each.
         caveat: what the advice rests on, and whether it was tried on the system; part of every answer.
         defaults: names of the study's defaults that contend; None: all that lie within the ranges.

@@ -12,10 +12,11 @@ from functools import cache
 
 from ..stats.intervals import share
 from .conditions import by_condition
+from .declarations import Constraint
 from .log import Measurement
 from .rates import pooled
 from .search import Candidate, Search, broken_flags, finalists
-from .study import Constraint, Study
+from .study import Study
 
 RESERVES = 3
 """So many of the safest candidates are measured again beside the best."""

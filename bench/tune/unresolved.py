@@ -11,9 +11,10 @@ from ..summary.metrics import measure
 from ..summary.unresolved import OpenBound
 from . import metrics
 from .conditions import by_condition
+from .declarations import Constraint
 from .log import Measurement
 from .search import Candidate, Search, excesses, finalists, with_aside
-from .study import Constraint, Study
+from .study import Study
 
 
 def open_constraints(found: Sequence[Measurement], study: Study) -> dict[str, OpenBound]:

@@ -14,8 +14,9 @@ from ..bundle.functions import Walk, home, name_of
 from ..errors import UsageError
 from ..execution.worker import bundle_of
 from ..trial import Trial
+from .declarations import Choice
 from .runtimes import corners
-from .study import Choice, Study
+from .study import Study
 
 
 def samples(study: Study) -> Iterator[Trial]:

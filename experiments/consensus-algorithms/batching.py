@@ -11,14 +11,13 @@ from typing import TYPE_CHECKING
 import msgspec
 
 from bench.network.presets import network as named
-from bench.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.panels import lines, one_world
 from bench.sweep.subsets import only
 from bench.trial import ServiceTimes, Trial
 from bench.trial.presets import closed_loop
-from bench.units import nanoseconds
+from bench.units import listed, nanoseconds
 
 if TYPE_CHECKING:
     import pandas as pd

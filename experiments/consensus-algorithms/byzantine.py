@@ -22,7 +22,6 @@ from bench.history import OK
 from bench.network import Lognormal, Network
 from bench.provenance import provenance
 from bench.results.answer import Choice, Comparison, Metric, number, shown, words
-from bench.results.grid import listed
 from bench.runtime.sim.machine import Machine
 from bench.runtime.sim.run import Simulation
 from bench.runtime.sim.world import World
@@ -33,7 +32,7 @@ from bench.trial import Result, Trial
 from bench.trial.collecting import collected
 from bench.trial.mutation import load_family
 from bench.trial.params import build_configs
-from bench.units import nanoseconds, plural
+from bench.units import listed, nanoseconds, plural
 from bench.workload.spec import Workload
 from protocols.consensus.raft.messages import Appended, AppendEntries, Done, Entry
 from protocols.family import Family, Liar, Lie

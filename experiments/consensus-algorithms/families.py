@@ -15,13 +15,12 @@ from bench.faults.spec import Crash
 from bench.history import OK
 from bench.network import Constant, Network
 from bench.results.answer import Choice, Comparison, number, shown
-from bench.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.findings import contenders
 from bench.sweep.panels import pairs
 from bench.trial import Result, ServiceTimes, Trial
 from bench.trial.presets import closed_loop, open_loop
-from bench.units import nanoseconds
+from bench.units import listed, nanoseconds
 
 if TYPE_CHECKING:
     import pandas as pd

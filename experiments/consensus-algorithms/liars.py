@@ -12,12 +12,11 @@ from typing import TYPE_CHECKING
 from bench.faults.spec import AnyFault, Byzantine, Crash
 from bench.network import Lognormal, Network
 from bench.results.answer import Choice, Comparison, number, words
-from bench.results.grid import listed
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import share_of
 from bench.sweep.panels import one_world
 from bench.trial import Result, Trial
-from bench.units import nanoseconds, plural
+from bench.units import listed, nanoseconds, plural
 from bench.workload.spec import Workload
 
 if TYPE_CHECKING:

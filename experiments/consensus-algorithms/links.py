@@ -153,7 +153,8 @@ def panel(df: pd.DataFrame) -> Panel:
         from matplotlib.figure import Figure
         from matplotlib.ticker import FuncFormatter, NullFormatter
 
-        from bench.report.plots import HEIGHT, WIDTH, style
+        from bench.report.drawings.theme import HEIGHT, WIDTH
+        from bench.report.plots import style
 
         rows = usable(df)
         rows = rows.assign(**{RATE: rows["throughput_ops_s"], LATENCY: rows["p50_s"] * 1e3})

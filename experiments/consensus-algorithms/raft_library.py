@@ -15,7 +15,6 @@ import numpy as np
 import bench
 from bench.history import OK
 from bench.results.answer import shown
-from bench.results.grid import listed
 from bench.spec.alike import SAME_CLIENTS as ALIKE
 from bench.spec.alike import with_same_load as alike
 from bench.sweep import Conclusion, Sweep, SweepResult, side_by_side
@@ -24,6 +23,7 @@ from bench.sweep.side_by_side import Plotted
 from bench.systems.registry import description_of
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
+from bench.units import listed
 
 PROGRAM = Path(__file__).with_name("raftkv") / "raftkv"
 TITLES = {"raft": "our Raft", "raftkv": "Go library", "etcd": "etcd"}

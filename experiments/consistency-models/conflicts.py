@@ -57,7 +57,7 @@ def _bars(df: pd.DataFrame, facets: dict[str, tuple[str, pd.DataFrame, float]], 
     from matplotlib.figure import Figure
 
     from bench.report.drawings.canvas import BLUE, ORANGE
-    from bench.report.plots import WIDTH
+    from bench.report.drawings.theme import WIDTH
 
     ways = [way for way in WAYS if (df["way"] == way).any()]
     lengths = sorted({df["offline_s"].min(), df["offline_s"].max()})

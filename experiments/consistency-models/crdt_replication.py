@@ -99,7 +99,7 @@ def panel(df: pd.DataFrame, title: str, **labels: str) -> Panel:
     def draw() -> Figure:
         from matplotlib.figure import Figure
 
-        from bench.report.plots import HEIGHT, INK, WIDTH
+        from bench.report.drawings.theme import HEIGHT, INK, WIDTH
         from bench.report.plotting.scales import plain_log
 
         figure = Figure(figsize=(WIDTH * 1.2, HEIGHT))

@@ -10,13 +10,12 @@ from typing import TYPE_CHECKING, Any
 from bench.advisor.questions.subjects.tombstones import Step, scripted
 from bench.errors import UsageError
 from bench.faults.spec import LoseDisk
-from bench.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.panels import lines
 from bench.sweep.subsets import one_world, only
 from bench.trial import Trial
-from bench.units import nanoseconds
+from bench.units import listed, nanoseconds
 
 if TYPE_CHECKING:
     import pandas as pd

@@ -96,7 +96,7 @@ def draw(df: pd.DataFrame) -> Figure:
     from matplotlib.figure import Figure
 
     from bench.report.drawings.canvas import COLOURS
-    from bench.report.plots import HEIGHT, INK, WIDTH
+    from bench.report.drawings.theme import HEIGHT, INK, WIDTH
 
     figure = Figure(figsize=(WIDTH * 1.3, HEIGHT))
     colours = {days: COLOURS[at % len(COLOURS)] for at, days in enumerate(df["grace_days"].unique())}

@@ -9,13 +9,13 @@ from __future__ import annotations
 
 from typing import Any
 
-from bench.results.grid import listed
 from bench.run import run_trial
 from bench.sweep import Conclusion, Sweep, SweepResult, Threshold
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.lockless import WAYS as LOCKLESS
 from bench.sweep.panels import tables
 from bench.trial.sessions import scripted
+from bench.units import listed
 
 LOCK = {"ttl_s": 1.0, "poll_s": 0.05, "lag_s": 0.1}
 WAYS: dict[str, tuple[str, dict[str, Any]]] = {

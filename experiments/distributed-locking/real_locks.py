@@ -10,14 +10,13 @@ from typing import TYPE_CHECKING, Any
 
 from bench.faults.notation import parse_fault
 from bench.results.answer import Metric, words
-from bench.results.grid import listed
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import Column, compared, statistic
 from bench.sweep.lockless import through_a_pause
 from bench.sweep.subsets import only
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
-from bench.units import nanoseconds, plural
+from bench.units import listed, nanoseconds, plural
 from bench.workload.script import parse_call
 from bench.workload.spec import Workload
 
@@ -122,7 +121,8 @@ def outcomes(df: pd.DataFrame) -> Figure:
     """The worst outcome of each lock under each fault that was tried."""
     from matplotlib.figure import Figure
 
-    from bench.report.plots import WIDTH, style
+    from bench.report.drawings.theme import WIDTH
+    from bench.report.plots import style
 
     locks, faults = list(df["lock"].unique()), [fault for fault in FAULTS if fault in set(df["fault"])]
     worst = df.assign(rank=df["two_holders"].mask(df["fence"] & (df["lost"] > 0), 2)).groupby(["lock", "fault"])["rank"]

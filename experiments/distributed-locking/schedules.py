@@ -69,7 +69,8 @@ def timelines(cells: list[tuple[str, bool]]) -> Figure:
     """The holds of both clients and their writes at the resource, for each schedule with or without a fence."""
     from matplotlib.figure import Figure
 
-    from bench.report.plots import INK, WIDTH, style
+    from bench.report.drawings.theme import INK, WIDTH
+    from bench.report.plots import style
 
     with style() as palette:
         figure = Figure(figsize=(WIDTH, 1.2 + 0.45 * len(cells)))

@@ -11,7 +11,6 @@ from random import Random
 
 from bench.durations import Drawn, FromFile
 from bench.errors import UsageError
-from bench.results.grid import listed
 from bench.run import run_trial
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.lockless import through_a_pause
@@ -20,6 +19,7 @@ from bench.theory.locks import lost_in_a_pause
 from bench.trial import Result
 from bench.trial.record import RunRecord
 from bench.trial.sessions import SLOW_LOG, scripted, times
+from bench.units import listed
 
 HOLDERS = 20
 START_S = 3.0

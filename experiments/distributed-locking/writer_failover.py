@@ -21,14 +21,13 @@ import pandas as pd
 from bench.errors import UsageError
 from bench.history import OK
 from bench.results.answer import Comparison, shown
-from bench.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, share_of, statistic
 from bench.sweep.panels import tables
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
 from bench.trial.sessions import scripted
-from bench.units import nanoseconds
+from bench.units import listed, nanoseconds
 from protocols.locking.lockless.lease import RENEWALS
 
 EVERY_S, WORK_S, CLIENTS = 0.05, 0.02, 4

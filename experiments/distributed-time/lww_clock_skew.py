@@ -11,13 +11,12 @@ from typing import TYPE_CHECKING
 
 from bench.network.presets import network
 from bench.results.answer import shown
-from bench.results.grid import listed
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.findings import comparable, filled
 from bench.sweep.subsets import only
 from bench.trial import Trial
-from bench.units import nanoseconds
+from bench.units import listed, nanoseconds
 from bench.workload.spec import Workload
 
 if TYPE_CHECKING:

@@ -10,7 +10,6 @@ from statistics import median
 from bench.faults.notation import parse_fault
 from bench.network import Constant, Lognormal, Network
 from bench.results.answer import shown
-from bench.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.findings import ahead, alone, comparable, credited, filled
@@ -18,7 +17,7 @@ from bench.sweep.panels import lines, pairs
 from bench.sweep.subsets import only
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
-from bench.units import nanoseconds
+from bench.units import listed, nanoseconds
 from bench.workload.spec import Workload
 
 WEAK = {"fifo", "causal"}

@@ -8,7 +8,6 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from bench.errors import UsageError
-from bench.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.findings import comparable
@@ -16,6 +15,7 @@ from bench.sweep.panels import lines
 from bench.sweep.subsets import only
 from bench.trial import Result, Trial
 from bench.trial.presets import scripted
+from bench.units import listed
 from bench.workload.spec import Call
 
 if TYPE_CHECKING:

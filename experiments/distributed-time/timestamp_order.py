@@ -13,13 +13,12 @@ import pandas as pd
 from bench.network import Constant, Exponential, Network
 from bench.network.latency import Mixture
 from bench.results.answer import shown
-from bench.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, share_of, statistic
 from bench.sweep.findings import comparable, credited
 from bench.sweep.panels import tables
 from bench.trial import Trial
-from bench.units import nanoseconds
+from bench.units import listed, nanoseconds
 from bench.workload.spec import Workload
 
 if TYPE_CHECKING:

@@ -15,7 +15,6 @@ from typing import Any
 from bench.faults.spec import AnyFault, Crash, Cut
 from bench.network import Constant, Network
 from bench.results.answer import shown
-from bench.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.findings import comparable
@@ -23,7 +22,7 @@ from bench.sweep.panels import tables
 from bench.sweep.subsets import only
 from bench.trial import ServiceTimes, Trial
 from bench.trial.presets import commits
-from bench.units import nanoseconds
+from bench.units import listed, nanoseconds
 
 PARTICIPANTS, RATE, LOAD_S = 5, 10.0, 3.0
 LAST_S = LOAD_S - 0.5 / RATE

@@ -14,13 +14,12 @@ from bench.faults.spec import Crash
 from bench.history.readers.columns import operations_of
 from bench.network import Constant, Network
 from bench.results.answer import shown
-from bench.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.findings import comparable
 from bench.sweep.panels import pairs
 from bench.trial import Result, Trial
-from bench.units import nanoseconds
+from bench.units import listed, nanoseconds
 from bench.workload.spec import Call, Workload
 
 if TYPE_CHECKING:

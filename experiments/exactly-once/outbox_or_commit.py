@@ -14,13 +14,12 @@ from bench.faults.spec import Crash
 from bench.history.history import OK
 from bench.network import Constant, Network
 from bench.results.answer import shown
-from bench.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.panels import pairs
 from bench.trial import Result, ServiceTimes, Trial
 from bench.trial.presets import commits, open_loop
-from bench.units import nanoseconds
+from bench.units import listed, nanoseconds
 
 if TYPE_CHECKING:
     import pandas as pd

@@ -10,12 +10,11 @@ from __future__ import annotations
 from bench.durations import Drawn, FromFile
 from bench.faults.spec import Crash
 from bench.network import Constant, Network
-from bench.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.panels import lines
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
-from bench.units import nanoseconds
+from bench.units import listed, nanoseconds
 from bench.workload.spec import Workload
 
 JOBS, RUNNING = 1000, 30

@@ -10,16 +10,15 @@ import math
 from statistics import fmean
 
 from bench.faults.spec import Pause
+from bench.metrics.detection import DEEMED_DOWN
 from bench.network import Constant, Network
 from bench.results.answer import shown
-from bench.results.grid import listed
-from bench.runtime.opinions import DEEMED_DOWN
 from bench.sweep import Conclusion, Sweep, SweepResult, side_by_side
 from bench.sweep.side_by_side import Plotted
 from bench.systems.registry import description_of
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
-from bench.units import nanoseconds
+from bench.units import listed, nanoseconds
 from bench.workload.spec import Workload
 
 MISSING = description_of("cassandra").missing()

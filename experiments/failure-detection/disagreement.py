@@ -9,15 +9,14 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 
 from bench.faults.spec import Byzantine, Crash
+from bench.metrics.detection import disagreement
 from bench.network import Lognormal, Network
 from bench.results.answer import shown
-from bench.results.grid import listed
-from bench.runtime.opinions import disagreement
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.subsets import one_world
 from bench.trial import Result, Trial
-from bench.units import nanoseconds
+from bench.units import listed, nanoseconds
 from bench.workload.spec import Workload
 
 if TYPE_CHECKING:
@@ -96,7 +95,8 @@ def panel(df: pd.DataFrame) -> Panel:
     """Both times, by who is asked and what the liar says."""
 
     def draw() -> Figure:
-        from bench.report.plots import INK, dots
+        from bench.report.drawings.theme import INK
+        from bench.report.plots import dots
 
         rows = []
         for lie in [lie for lie in LIES if lie in set(df["lie"])]:

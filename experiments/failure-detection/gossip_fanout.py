@@ -175,7 +175,8 @@ def price(means: pd.DataFrame) -> Panel:
     def draw() -> Figure:
         from matplotlib.figure import Figure
 
-        from bench.report.plots import INK, style
+        from bench.report.drawings.theme import INK
+        from bench.report.plots import style
         from bench.report.plotting.scales import plain_log
 
         x = np.linspace(0.02, 5, 100)

@@ -97,7 +97,8 @@ def trade_off(df: pd.DataFrame) -> Panel:
         from matplotlib.figure import Figure
         from matplotlib.lines import Line2D
 
-        from bench.report.plots import INK, PAPER, style
+        from bench.report.drawings.theme import INK, PAPER
+        from bench.report.plots import style
         from bench.report.plotting.scales import plain_log
 
         cells = df.groupby(["detector", "network"]).agg({"detection_s": "median", "mistakes": "mean"}).reset_index()

@@ -160,7 +160,8 @@ def panel(found: pd.DataFrame, networks: list[str]) -> Panel:
         from matplotlib.figure import Figure
         from matplotlib.ticker import FuncFormatter, LogLocator, NullLocator
 
-        from bench.report.plots import INK, PAPER, style
+        from bench.report.drawings.theme import INK, PAPER
+        from bench.report.plots import style
 
         with style() as palette:
             figure = Figure(figsize=(5.4, 2.7 * len(networks)))

@@ -9,13 +9,12 @@ from __future__ import annotations
 from bench.errors import UsageError
 from bench.faults.spec import Crash
 from bench.results.answer import shown
-from bench.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.panels import pairs
 from bench.systems.registry import description_of
 from bench.trial import Trial
-from bench.units import nanoseconds, plural
+from bench.units import listed, nanoseconds, plural
 from bench.workload.spec import Workload
 
 MISSING = description_of("serf").missing()

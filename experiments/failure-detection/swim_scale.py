@@ -100,7 +100,8 @@ def panel(df: pd.DataFrame) -> Panel:
     def draw() -> Figure:
         from matplotlib.figure import Figure
 
-        from bench.report.plots import INK, style
+        from bench.report.drawings.theme import INK
+        from bench.report.plots import style
         from bench.report.plotting.scales import plain_log
 
         with style() as palette:

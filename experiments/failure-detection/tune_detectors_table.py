@@ -15,7 +15,6 @@ import numpy as np
 
 from bench.errors import UsageError
 from bench.results.answer import Choice, Comparison, number, rate, shown, words
-from bench.results.grid import listed
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.theory.mistakes import (
     NETWORKS,
@@ -29,6 +28,7 @@ from bench.theory.mistakes import (
     replay,
     stream,
 )
+from bench.units import listed
 from protocols.membership.heartbeat.config import DetectorConfig
 from protocols.membership.heartbeat.phi import rate_bound, timeout_exponential
 
@@ -221,7 +221,7 @@ def draw(found: pd.DataFrame) -> Figure:
     from matplotlib.figure import Figure
     from matplotlib.lines import Line2D
 
-    from bench.report.plots import INK, PAPER
+    from bench.report.drawings.theme import INK, PAPER
 
     names = list(found["network"].unique())
     figure = Figure(figsize=(max(5.4, 2.0 * len(names) + 0.8), 4.4), layout="constrained")

@@ -11,13 +11,12 @@ from collections import Counter
 
 from bench.network import Constant, Network
 from bench.results.answer import shown
-from bench.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult, side_by_side
 from bench.sweep.side_by_side import Plotted
 from bench.systems.registry import description_of
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
-from bench.units import nanoseconds, plural
+from bench.units import listed, nanoseconds, plural
 from bench.workload.spec import Workload
 
 MISSING = description_of("cassandra").missing()

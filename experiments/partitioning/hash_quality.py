@@ -13,11 +13,11 @@ from typing import Any
 import numpy as np
 from scipy import stats
 
-from bench.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.panels import tables
 from bench.sweep.subsets import only
+from bench.units import listed
 from protocols.partitioning.hashing import FUNCTIONS, hash_keys
 from protocols.partitioning.measures import balance
 

@@ -18,7 +18,7 @@ import msgspec
 from bench.errors import HarnessError
 from bench.network import Constant, Network
 from bench.results.answer import Comparison, shown
-from bench.results.grid import describe, listed
+from bench.results.grid import describe
 from bench.run import run_trial
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
@@ -26,7 +26,7 @@ from bench.sweep.findings import contenders, filled
 from bench.sweep.panels import lines, pairs
 from bench.sweep.subsets import only
 from bench.trial import ServiceTimes, Trial
-from bench.units import nanoseconds
+from bench.units import listed, nanoseconds
 from bench.workload.choosing import zipf_bounds
 from bench.workload.spec import Workload
 from protocols.partitioning.indexed import ClientConfig

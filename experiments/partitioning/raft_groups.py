@@ -10,14 +10,13 @@ from typing import TYPE_CHECKING, Any
 
 from bench.faults.spec import Crash
 from bench.network import Lognormal, Network
-from bench.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.findings import contenders
 from bench.sweep.panels import lines
 from bench.sweep.subsets import one_world, only
 from bench.trial import Result, ServiceTimes, Trial
-from bench.units import nanoseconds, plural
+from bench.units import listed, nanoseconds, plural
 from bench.workload.spec import Workload
 
 if TYPE_CHECKING:

@@ -14,14 +14,13 @@ from bench.faults.notation import parse_fault
 from bench.history import OK
 from bench.network import Lognormal, Network
 from bench.results.answer import shown
-from bench.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.panels import lines, tables
 from bench.sweep.subsets import one_world, only
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
-from bench.units import nanoseconds
+from bench.units import listed, nanoseconds
 from bench.workload.spec import Workload
 
 MIB = 1 << 20

@@ -13,12 +13,11 @@ from typing import TYPE_CHECKING, Any
 
 from bench.errors import UsageError
 from bench.network import Lognormal, Network
-from bench.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.panels import one_world, pairs
 from bench.trial import Result, Trial
-from bench.units import nanoseconds
+from bench.units import listed, nanoseconds
 from bench.workload.choosing import zipf_bounds
 from bench.workload.spec import Call, Workload
 from protocols.partitioning.sharded.presets import MIB, PRESETS

@@ -21,7 +21,6 @@ from bench.history import OK
 from bench.history.history import READ
 from bench.network import Constant, Network
 from bench.results.answer import Comparison, shown
-from bench.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.findings import contenders
@@ -29,6 +28,7 @@ from bench.sweep.panels import lines
 from bench.trial import Result, ServiceTimes, Trial
 from bench.trial.presets import closed_loop
 from bench.trial.record import RunRecord
+from bench.units import listed
 
 MESSAGE_NS = 100_000
 PROTOCOLS: dict[str, tuple[str, dict[str, Any]]] = {

@@ -16,13 +16,12 @@ from typing import TYPE_CHECKING, Any
 import msgspec
 
 from bench.results.answer import Choice, Comparison, Metric, shown, words
-from bench.results.grid import listed
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.systems.redis.slots import SLOTS, slot_of
 from bench.systems.registry import description_of
 from bench.trial import Result, Trial, failovers
 from bench.trial.record import RunRecord
-from bench.units import nanoseconds
+from bench.units import listed, nanoseconds
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -149,7 +148,8 @@ def _panel(df: pd.DataFrame) -> Panel:
     def draw() -> Figure:
         from matplotlib.figure import Figure
 
-        from bench.report.plots import GRID, WIDTH, style
+        from bench.report.drawings.theme import GRID, WIDTH
+        from bench.report.plots import style
 
         rows = list(df.groupby(["system", "setting"], sort=False, observed=True))
         with style() as palette:

@@ -20,10 +20,10 @@ from msgspec.structs import replace
 
 from bench.errors import UsageError
 from bench.provenance import ROOT
-from bench.results.grid import listed
 from bench.sweep import Choice, Comparison, Conclusion, Panel, Sweep, SweepResult, number, shown, words
 from bench.sweep.scripts import module_of
 from bench.trial import Trial, failovers
+from bench.units import listed
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -169,7 +169,7 @@ def _plot(df: pd.DataFrame) -> Panel:
         from matplotlib.lines import Line2D
 
         from bench.report.drawings.canvas import COLOURS, FAINT, INK
-        from bench.report.plots import HEIGHT, WIDTH
+        from bench.report.drawings.theme import HEIGHT, WIDTH
 
         figure = Figure(figsize=(WIDTH * 1.3, HEIGHT * 1.2))
         outage, lost = figure.subplots(1, 2)

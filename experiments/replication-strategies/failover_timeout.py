@@ -21,11 +21,11 @@ from bench.advisor.questions.subjects.leases import longest
 from bench.durations.distribution import distribution
 from bench.errors import UsageError
 from bench.results.answer import Comparison, shown
-from bench.results.grid import listed
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import compared, share_of, statistic
 from bench.sweep.panels import tables
 from bench.trial import Trial
+from bench.units import listed
 
 if TYPE_CHECKING:
     from matplotlib.figure import Figure
@@ -103,7 +103,7 @@ def _trade_off(df: pd.DataFrame) -> Panel:
         from matplotlib.figure import Figure
 
         from bench.report.drawings.canvas import COLOURS
-        from bench.report.plots import HEIGHT, WIDTH
+        from bench.report.drawings.theme import HEIGHT, WIDTH
 
         figure = Figure(figsize=(WIDTH * 1.15, HEIGHT))
         row = figure.subplots(1, 2)

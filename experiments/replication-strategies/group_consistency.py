@@ -16,14 +16,13 @@ from bench.history import OK
 from bench.history.history import READ, WRITE
 from bench.network import Lognormal, Network
 from bench.results.answer import shown
-from bench.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.panels import pairs
 from bench.trial import Result, Trial
 from bench.trial.presets import open_loop
 from bench.trial.record import RunRecord
-from bench.units import nanoseconds
+from bench.units import listed, nanoseconds
 from protocols.replication.group.config import Consistency
 
 if TYPE_CHECKING:

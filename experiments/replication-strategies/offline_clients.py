@@ -20,7 +20,6 @@ from bench.errors import UsageError
 from bench.faults.spec import Cut
 from bench.network import Constant, Network
 from bench.results.answer import shown
-from bench.results.grid import listed
 from bench.run import prepare
 from bench.runtime.sim.run import simulate
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
@@ -29,7 +28,7 @@ from bench.sweep.panels import lines
 from bench.sweep.subsets import only
 from bench.trial import Trial
 from bench.trial.record import events_of
-from bench.units import nanoseconds
+from bench.units import listed, nanoseconds
 from bench.workload.spec import Call, Workload
 
 HOUR_S, DAY_S = 3600.0, 86_400.0

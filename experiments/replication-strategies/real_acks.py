@@ -22,12 +22,11 @@ from bench.history import OK
 from bench.network.latency import Constant
 from bench.network.spec import Network
 from bench.results.answer import shown
-from bench.results.grid import listed
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
-from bench.units import nanoseconds
+from bench.units import listed, nanoseconds
 from bench.workload.spec import Call, Workload
 
 if TYPE_CHECKING:
@@ -111,7 +110,8 @@ def _panel(df: pd.DataFrame) -> Panel:
     def draw() -> Figure:
         from matplotlib.figure import Figure
 
-        from bench.report.plots import WIDTH, style
+        from bench.report.drawings.theme import WIDTH
+        from bench.report.plots import style
 
         settings = list(dict.fromkeys(df["setting"]))
         with style() as palette:

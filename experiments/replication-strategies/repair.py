@@ -11,12 +11,11 @@ from typing import TYPE_CHECKING
 
 from bench.faults.spec import Partition
 from bench.network.presets import network
-from bench.results.grid import listed
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.subsets import one_world, only
 from bench.trial import Trial
-from bench.units import nanoseconds, plural
+from bench.units import listed, nanoseconds, plural
 from bench.workload.spec import Workload
 
 if TYPE_CHECKING:

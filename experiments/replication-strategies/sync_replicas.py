@@ -123,7 +123,7 @@ def _bars(means: pd.DataFrame, title: str, caption: str) -> Panel:
         from matplotlib.figure import Figure
 
         from bench.report.drawings.canvas import COLOURS, GREEN
-        from bench.report.plots import WIDTH
+        from bench.report.drawings.theme import WIDTH
 
         figure = Figure(figsize=(WIDTH * 1.15, 1.1 + 0.24 * len(means)))
         row = figure.subplots(1, len(means.columns), sharey=True, squeeze=False)[0]

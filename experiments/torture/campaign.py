@@ -39,7 +39,8 @@ def _faults(df: pd.DataFrame) -> Figure:
     import numpy as np
     from matplotlib.figure import Figure
 
-    from bench.report.plots import WIDTH, style
+    from bench.report.drawings.theme import WIDTH
+    from bench.report.plots import style
     from bench.report.plotting.scales import plain_log
 
     faults = df["injected"].dropna().clip(lower=1)

@@ -69,7 +69,8 @@ def matrix(df: pd.DataFrame) -> pd.DataFrame:
 def _seeds(listed: pd.DataFrame) -> Figure:
     from matplotlib.figure import Figure
 
-    from bench.report.plots import WIDTH, style
+    from bench.report.drawings.theme import WIDTH
+    from bench.report.plots import style
 
     bins = [next((name for name, most in SEEDS.items() if seed and seed <= most), NONE) for seed in listed["seed"]]
     with style() as palette:

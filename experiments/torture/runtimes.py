@@ -211,7 +211,8 @@ def panel(pairs: Sequence[Pair]) -> Panel:
     def draw() -> Figure:
         from matplotlib.figure import Figure
 
-        from bench.report.plots import WIDTH, style
+        from bench.report.drawings.theme import WIDTH
+        from bench.report.plots import style
 
         with style() as palette:
             figure = Figure(figsize=(WIDTH, 1.7 * WIDTH))
@@ -233,7 +234,7 @@ def panel(pairs: Sequence[Pair]) -> Panel:
 
 def scatter(axes: Axes, pairs: Sequence[Pair], palette: Sequence[Any]) -> None:
     """The points, their ranges and the diagonal."""
-    from bench.report.plots import INK, PAPER
+    from bench.report.drawings.theme import INK, PAPER
     from bench.report.plotting.scales import plain_log
 
     values = [each.value * 1e3 for pair in pairs for each in (pair.simulated, pair.measured)]
@@ -256,7 +257,7 @@ def scatter(axes: Axes, pairs: Sequence[Pair], palette: Sequence[Any]) -> None:
 
 def label(axes: Axes, outliers: Sequence[Pair]) -> None:
     """Names beside the diagonal: above it where there is room, and each on a line of its own."""
-    from bench.report.plots import INK
+    from bench.report.drawings.theme import INK
 
     low, high = axes.get_xlim()
     lowest_free = {1: 0.0, -1: 0.0}

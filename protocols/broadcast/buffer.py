@@ -13,7 +13,7 @@ import msgspec
 
 from ..clocks.vectors import Vector
 from ..node import Context, Durable
-from .config import WINDOW as WINDOW
+from .config import WINDOW
 from .messages import Message
 
 

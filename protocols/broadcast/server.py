@@ -11,8 +11,6 @@ from ..clocks.vectors import Vector
 from ..events import Broadcast, Delivered
 from ..node import SECOND, Context, Durable, Node, on, on_durable, on_event, on_timer
 from .buffer import Buffer, Usage
-from .config import CHUNK as CHUNK
-from .config import RECENT as RECENT
 from .config import ServerConfig
 from .consensus import Committed, Consensus
 from .messages import Acknowledge, Data, Done, Message, Propose, Submit

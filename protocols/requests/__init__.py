@@ -19,18 +19,14 @@ from .register import Cas, Delete, Read, Request, Write
 from .set import Add, ReadSet, Remove
 from .transactions import Balances, Order, Supply, Transaction, Transfer
 
-Executable = (
+Applicable = (
     Read | Write | Cas | Transaction | Transfer | Balances | Order | Supply | Enqueue | Dequeue | Branch | Finish
-    | ServiceCall
+    | ServiceCall | Increment | Decrement | Take | ReadCounter | Add | Remove | ReadSet
 )  # fmt: skip
-EXECUTABLE: tuple[type, ...] = get_args(Executable)
-"""Programs match on these, so they never grow: a new request is added to ``Applicable``."""
-Applicable = Executable | Increment | Decrement | Take | ReadCounter | Add | Remove | ReadSet
 APPLICABLE: tuple[type, ...] = get_args(Applicable)
 
 __all__ = [
     "APPLICABLE",
-    "EXECUTABLE",
     "Act",
     "Add",
     "Amend",
@@ -42,7 +38,6 @@ __all__ = [
     "Delete",
     "Dequeue",
     "Enqueue",
-    "Executable",
     "Find",
     "Finish",
     "Increment",

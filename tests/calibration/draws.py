@@ -16,7 +16,7 @@ import numpy as np
 import bench
 from bench.errors import UsageError
 from bench.history import OK
-from bench.results.store import flat
+from bench.results.columns import flat
 from bench.run import run_trial
 from bench.spec.trial_options import TrialOptions
 from protocols.registry import MODULES, load

@@ -10,8 +10,8 @@ from msgspec.structs import replace
 
 from bench.metrics.catalog import BACK_TO_NORMAL, LONGEST_OUTAGE, OUTAGE
 from bench.metrics.ranges import detected, range_of
+from bench.results.columns import flat
 from bench.results.figure import figure_of
-from bench.results.store import flat
 from tests.bench.results.earlier import stored_earlier
 
 from .systems import SIMULATED, run

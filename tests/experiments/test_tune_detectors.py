@@ -11,13 +11,13 @@ import msgspec
 import pytest
 
 from bench.provenance import ROOT
+from bench.results.figure import figure_of
 from bench.run import run_trial
 from bench.sweep.scripts import declared
 from bench.tune import Choice, StudyResult, TuneOptions, tune
-from bench.tune.api import check, resolve
+from bench.tune.options import check, resolve
 from bench.tune.scripts import load
 from bench.tune.starts import starts
-from bench.tune.study import figure_of
 from bench.tune.system_limits import to_paste
 from tests.experiments import small
 from tests.experiments.small import script

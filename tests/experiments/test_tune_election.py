@@ -11,14 +11,14 @@ import msgspec
 import pytest
 
 from bench.provenance import ROOT
+from bench.results.figure import figure_of
 from bench.run import run_trial
 from bench.sweep.scripts import declared
 from bench.trial import Recovery, Trial
 from bench.tune import Study, StudyResult, TuneOptions, tune
-from bench.tune.api import check
 from bench.tune.known import ELECTIONS
+from bench.tune.options import check
 from bench.tune.scripts import discover, load
-from bench.tune.study import figure_of
 from tests.bench.sweep import fake
 
 SCRIPT = ROOT / "experiments" / "consensus-algorithms" / "tune_election.py"

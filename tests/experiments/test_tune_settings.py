@@ -8,7 +8,7 @@ import pytest
 
 from bench.errors import UsageError
 from bench.tune import TuneOptions
-from bench.tune.api import check, resolve
+from bench.tune.options import check, resolve
 from bench.tune.scripts import discover, load
 
 STUDIES = {script.name.partition("/")[2]: script.path for script in discover()}

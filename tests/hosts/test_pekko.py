@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from bench import make_trial
-from bench.runtime.opinions import DEEMED_DOWN
+from bench.metrics.detection import DEEMED_DOWN
 from bench.trial.harness import PRIVATE_NETWORK
 
 from . import Hosts, trials

@@ -14,7 +14,7 @@ import psutil
 import pytest
 
 from bench import make_trial
-from bench.runtime.opinions import DEEMED_DOWN
+from bench.metrics.detection import DEEMED_DOWN
 from bench.subject import subject_of
 from bench.sweep import SweepResult
 from bench.systems.processes.namespaces import FIRST_PORT, address_of, tool

@@ -14,7 +14,7 @@ import msgspec
 import pytest
 from click.testing import CliRunner
 
-from bench.assessment.assess import assess, promised
+from bench.assessment.assess import assess
 from bench.assessment.judgement import harm_of
 from bench.checkers.table import model_named
 from bench.cli import main
@@ -22,6 +22,7 @@ from bench.faults.spec import Crash, FaultRecord
 from bench.results import single_runs
 from bench.run import prepare, run_trial
 from bench.trial import Result, Trial
+from bench.trial.claims import promised
 from bench.trial.record import RunRecord, events_of, moment
 from bench.trial.torture import torture
 from bench.workload.loads import other_mixes, served

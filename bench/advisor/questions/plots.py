@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from ...report.drawings.canvas import BLUE, COLOURS, GREEN, RED
-from ...report.plots import HEIGHT, INK, PAPER, WIDTH
+from ...report.drawings.theme import HEIGHT, INK, PAPER, WIDTH
 from ...results.answer import Metric, shown
 
 if TYPE_CHECKING:

@@ -18,7 +18,7 @@ from ...units import plural
 from ..object.cells import say, where
 from ..object.findings import Findings
 from ..object.replicas import lacks
-from ..rounds import round_of as round_of
+from ..rounds import round_of
 from ..truth import Truth
 from ..verdict import Verdict
 

@@ -6,13 +6,13 @@ from dataclasses import dataclass
 
 from protocols.family import Family
 
-from ...assessment.assess import judged, promised
+from ...assessment.assess import judged
 from ...checkers.verdict import Verdict
 from ...run import prepare
 from ...runtime.opinions import judge as judge_opinions
 from ...runtime.sim.run import simulate
 from ...trial import Trial
-from ...trial.claims import excused
+from ...trial.claims import excused, promised
 from ...trial.happened import happened_in
 from ...trial.record import RunRecord, moment
 

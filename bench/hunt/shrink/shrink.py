@@ -12,11 +12,11 @@ from pathlib import Path
 
 import msgspec
 
-from ...assessment.assess import promised
 from ...errors import UsageError, unknown_name
 from ...history import History
 from ...run import prepare
 from ...trial import Result, Trial
+from ...trial.claims import promised
 from ...trial.happened import happened_in
 from ...trial.record import RunRecord, moment
 from ..scenario import of_schedule, of_trial, write_script

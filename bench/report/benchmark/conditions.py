@@ -6,17 +6,17 @@ from collections import Counter
 from collections.abc import Sequence
 from typing import Any
 
-from ...metrics.sustained import lacked_clients
+from ...metrics.sustained import lacked_clients, overloaded
 from ...metrics.terms import KEPT_CONNECTING, versions_differ
-from ...results.grid import describe, listed
+from ...results.grid import describe
 from ...results.hosts import DRIVER, hosts_of
 from ...results.result import SweepResult
 from ...subject import subject_of
 from ...summary import Group, Measure
 from ...summary.cells import groups_of
-from ...summary.metrics import overloaded, stalled
+from ...summary.metrics import stalled
 from ...trial import Result, Trial
-from ...units import plural
+from ...units import listed, plural
 from ...workload.spec import Workload
 from ..sentences import live, lost_hosts, sharing, single_trial
 from ..sentences.differences import differences

@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from ...assessment import bias
-from ...results.grid import listed
 from ...results.result import SweepResult
 from ...summary import Group, Measure, Summary
 from ...summary.cells import groups_of
 from ...summary.disturbance import delay_s, disturbances_of
 from ...summary.sweeps import measures_of
 from ...trial import Result
+from ...units import listed
 from ..tables import model
 
 CAUSES = {

@@ -7,20 +7,21 @@ from collections import Counter
 from collections.abc import Collection, Sequence
 from statistics import median
 
+from ...metrics.catalog import LATENCIES, LONGEST_OUTAGE, OUTAGE, UNSERVED
 from ...metrics.fault_end import AFTER_FAULT, served_after_fault
 from ...metrics.longest_outage import longest_outage
+from ...metrics.sustained import overloaded
 from ...results import latencies
 from ...results.fault_phases import too_few
-from ...results.figure import LATENCIES
-from ...results.grid import UNUSED, axis_title, listed, show
+from ...results.grid import UNUSED, axis_title, show
 from ...results.harmed import unchecked
 from ...results.table import Cell, Column, Table
 from ...stats.intervals import LEVEL, interval
 from ...summary import Group, Measure
 from ...summary.cells import split_by
-from ...summary.metrics import LONGEST_OUTAGE, OUTAGE, UNSERVED, overloaded, stalled
+from ...summary.metrics import stalled
 from ...trial import Result
-from ...units import plural
+from ...units import listed, plural
 from ..sentences.capacity import NOTE, limit_text
 from ..sentences.numbers import POOLED, UNANSWERED, estimate_text, interval_text, value_text
 from ..tables import model

@@ -13,7 +13,7 @@ import msgspec
 from ...literal import one_line
 from ...results.answer import Comparison, sentences
 from ...results.decision import Ruling
-from ...results.grid import frozen, listed, same
+from ...results.grid import frozen, same
 from ...results.mirror import shown
 from ...results.result import SweepResult
 from ...results.table import GAP, Table
@@ -21,7 +21,7 @@ from ...results.terminal import terminal_width, wrapped_text
 from ...stats.contest import DECIDED, UNDECIDED, Form
 from ...summary import Group, Measure, Summary, summarize
 from ...summary.sweeps import measures_of
-from ...units import plural
+from ...units import listed, plural
 from ..benchmark import conditions, disturbance
 from ..benchmark.brief import WIDTH, brief_table
 from ..benchmark.table import scores_of

@@ -7,8 +7,8 @@ from dataclasses import dataclass
 
 from ...checkers import harm as harms
 from ...results.result import SweepResult
+from ...results.table import Cell, Column, Table
 from ...trial import Result, promises
-from ..tables.model import Cell, Column, Table
 
 
 @dataclass(frozen=True)

@@ -298,7 +298,7 @@ def _changed(folder: Path) -> str:
 
 def page(root: Path, listed: list[Entry]) -> str:
     """The HTML of the index. ``listed``: with the addresses of the reports."""
-    from ..render import environment
+    from ..templates import environment
 
     del root  # a page does not say where its files are
     return str(environment().get_template("index.html").render(entries=listed))

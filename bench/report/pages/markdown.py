@@ -18,9 +18,7 @@ from ..plotting.panels import panels as first_panels
 from ..render import OWN, Kept, draw_png, kept_in, provenance_of
 from ..sentences import live, setup, single_trial
 from ..tables import explained, flagged, model
-from ..tables.table_files import MOST_ROWS as MOST_ROWS
-from ..tables.table_files import plain as plain
-from ..tables.table_files import table as table
+from ..tables.table_files import plain, table
 from . import harm, violations
 from .first_screen import Opening
 

@@ -17,8 +17,8 @@ from ..plotting.panels import general_panels
 from ..plotting.panels import panels as first_panels
 from ..render import draw_png
 from ..sentences import advice
+from ..tables import table_files
 from ..tables.model import groups
-from . import markdown
 from .downloads import cells_frame
 from .first_screen import Opening, opening
 
@@ -58,7 +58,7 @@ def write_benchmark(top: Opening, folder: Path) -> None:
     """Write the table of a benchmark and its conditions, if there is one, for an answer with a table of its own."""
     if top.scores is not None:
         about = _prose([top.scores.note, " ".join(top.facts), *top.cautions])
-        _write(folder / "benchmark.md", "\n\n".join([markdown.table(top.scores, most=None, published=True), *about]))
+        _write(folder / "benchmark.md", "\n\n".join([table_files.table(top.scores, most=None, published=True), *about]))
 
 
 def write_texts(answer: Iterable[str], table: Comparison | Table | None, details: Iterable[str], folder: Path) -> None:
@@ -67,7 +67,7 @@ def write_texts(answer: Iterable[str], table: Comparison | Table | None, details
     _write(folder / "details.md", "\n".join(f"- {each}" for each in _prose(details)))
     if table is not None:
         drawn = table.as_table() if isinstance(table, Comparison) else table
-        _write(folder / "table.md", markdown.table(drawn, most=None, published=True))
+        _write(folder / "table.md", table_files.table(drawn, most=None, published=True))
 
 
 def _write(file: Path, text: str) -> None:

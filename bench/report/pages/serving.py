@@ -74,7 +74,7 @@ Load = Callable[[Path], Any]
 @functools.cache
 def scripts() -> tuple[bytes, ...]:
     """The scripts of the templates, as they stand in pages."""
-    from ..render import environment
+    from ..templates import environment
 
     return tuple(environment().from_string(text).render().encode() for text in SCRIPTS)
 

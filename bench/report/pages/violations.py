@@ -19,15 +19,17 @@ from ...results import evidence, mirror
 from ...results.files import report_damage
 from ...results.grid import describe
 from ...results.keys import KEY
+from ...results.mirror import EVIDENCE
 from ...results.result import SweepResult
 from ...results.store import Row
+from ...results.table import Cell, Column, Table
 from ...subject import subject_of
 from ...trial import Result, Trial, messages
 from ...trial.bulk import has_bulk
 from ..drawings.scene import Message, shortened
 from ..drawings.theme import themed
 from ..sentences.single_trial import fault_table, only, stored_events, stored_history
-from ..tables.model import Cell, Column, Table, world
+from ..tables.model import world
 from .downloads import Download, trial_json
 
 SHOWN = 40
@@ -211,7 +213,7 @@ def _live(page: Shown, result: SweepResult, row: Row) -> None:
 
     trial, folder = row.result, result.folder_of(row.sitting)
     history = None
-    if trial.history.startswith(evidence.EVIDENCE):
+    if trial.history.startswith(EVIDENCE):
         if (file := evidence.history_file(folder, row.key)) is not None:
             try:
                 history = read_history(file)

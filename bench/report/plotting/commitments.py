@@ -9,7 +9,8 @@ from typing import TYPE_CHECKING
 from ...history.emitted import Events
 from ...results.result import Panel, SweepResult
 from ...units import plural
-from ..plots import INK, WIDTH, style
+from ..drawings.theme import INK, WIDTH
+from ..plots import style
 from ..sentences.single_trial import only, stored_events
 from ..tables.model import seconds_text
 

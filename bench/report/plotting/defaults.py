@@ -14,11 +14,11 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
+from ...metrics.catalog import THROUGHPUT, UNSERVED
 from ...results.grid import PART
 from ...results.result import SweepResult
 from ...summary import Group, Measure, Summary, capacities, clients, measure
 from ...summary.cells import LOADS, split_by
-from ...summary.metrics import THROUGHPUT, UNSERVED
 from ...summary.varied import READS_AND_WRITES
 from ...trial.capacity import MAX, RATE
 from .courses import Course, changes_load, faults_of, stored_courses, timeline_of, typical

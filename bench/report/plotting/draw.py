@@ -6,11 +6,12 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 from ...metrics.catalog import LATENCIES, THROUGHPUT
-from ...results.grid import axis_title, listed
+from ...results.grid import axis_title
 from ...results.result import Panel
 from ...summary import Group, clients, measure
 from ...summary.cells import LOADS, point_text
 from ...summary.disturbance import disturbances_of
+from ...units import listed
 from ..plots import style
 from .bars import draw_bars
 from .cdf import as_points, draw_cdf

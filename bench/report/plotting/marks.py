@@ -9,9 +9,9 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
+from ...metrics.sustained import overloaded
 from ...summary import Group, Measure
 from ...summary.disturbance import disturbances_of
-from ...summary.metrics import overloaded
 from .layout import Look
 
 if TYPE_CHECKING:

@@ -9,10 +9,10 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from ...results.grid import UNUSED, axis_title, listed, show
+from ...results.grid import UNUSED, axis_title, show
 from ...summary import Group, Measure, clients
 from ...summary.cells import LOADS, point_text, split_by
-from ...units import plural
+from ...units import listed, plural
 from ..tables import model
 from .sides import Side
 

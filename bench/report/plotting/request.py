@@ -8,16 +8,16 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 
 from ...errors import UsageError, unknown_name
-from ...metrics.catalog import LATENCY_COLUMNS
+from ...metrics.catalog import LATENCY_COLUMNS, THROUGHPUT
 from ...options import names
-from ...results.grid import listed, override, show
+from ...results.columns import extra
+from ...results.grid import override, show
 from ...results.result import SweepResult
 from ...results.spelling import meaning
-from ...results.store import extra
 from ...summary import Group, Measure, clients, summarize
-from ...summary.metrics import THROUGHPUT, column_of, script_measure, short_names
+from ...summary.metrics import column_of, script_measure, short_names
 from ...trial.capacity import RATE
-from ...units import parse_duration, seconds
+from ...units import listed, parse_duration, seconds
 from . import courses, defaults
 from .courses import timeline_of, typical
 from .means import MEAN, STATISTICS, averaged

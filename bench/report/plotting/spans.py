@@ -10,7 +10,8 @@ from ...errors import UsageError
 from ...history.spans import STORED, Span, hops, read_spans
 from ...results.files import report_damage
 from ...results.result import Panel, SweepResult
-from ..plots import INK, WIDTH, style
+from ..drawings.theme import INK, WIDTH
+from ..plots import style
 from ..sentences.single_trial import only
 
 if TYPE_CHECKING:

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from ...literal import one_line
-from ...results.grid import describe, listed
+from ...results.grid import describe
 from ...results.harmed import UNCHECKED, Harmed
 from ...results.result import SweepResult
 from ...trial import promises
-from ...units import plural
+from ...units import listed, plural
 from ..tables.flagged import replay_command
 
 NAMED = 4

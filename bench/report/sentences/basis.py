@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from ...stats.significance import FEWEST
-from ...stats.wording import ALIKE as ALIKE
+from ...stats.wording import ALIKE
 
 
 def basis(sizes: Iterable[tuple[str, int]], per: str = "cell", alike_by: str = "") -> str:

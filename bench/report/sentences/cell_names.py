@@ -5,13 +5,14 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Sequence
 
 from ...faults.targets import aims_at_a_role
-from ...results.grid import UNUSED, axis_title, listed, show
+from ...results.grid import UNUSED, axis_title, show
+from ...stats.wording import quoted
 from ...summary import Group
 from ...summary.cells import point_text
 from ...summary.trends import in_order, is_ordered
 from ...trial import Result
+from ...units import listed
 from .phrases import NAMED, at_point, fault_of
-from .wording import quoted
 
 NUMBERS = ("none", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine")
 COUNTED = ("nodes", "vnodes", "replicas", "clients", "keys", "tokens", "shards", "partitions")

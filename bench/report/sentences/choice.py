@@ -8,21 +8,22 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 from itertools import islice, pairwise
 
+from ...metrics.catalog import LATENCIES, THROUGHPUT, UNSERVED
 from ...metrics.longest_outage import had_fault
 from ...metrics.troubles import NO_REASON, OTHER_REASONS
-from ...results.figure import LATENCIES
-from ...results.grid import axis_title, listed, show
+from ...results.grid import axis_title, show
 from ...stats.contest import DECIDED, EQUAL, UNDECIDED
 from ...stats.significance import FEWEST
+from ...stats.wording import quoted
 from ...summary import Decision, Group, Measure, Summary
 from ...summary.cells import split_by
 from ...summary.choice import Cause, sample_of
 from ...summary.judging import Outcome
-from ...summary.metrics import THROUGHPUT, UNSERVED, measure
+from ...summary.metrics import measure
 from ...summary.promises import differing_promises
 from ...summary.trends import in_order
 from ...trial.capacity import CAPACITY
-from ...units import plural
+from ...units import listed, plural
 from . import unresolved, wording
 from .cell_names import cells_text
 from .phrases import (
@@ -88,7 +89,7 @@ def _price(decision: Decision, winner: Group, stated: Stated) -> str:
     losses = [(metric, found) for metric, found in decision.differences.items() if found.higher != metric.maximise]
     if not losses or (rival := decision.rival) is None or not decision.merits or _outweighs(decision):
         return ""
-    (metric, found), name = losses[0], wording.quoted(setting_of(rival, decision))
+    (metric, found), name = losses[0], quoted(setting_of(rival, decision))
     return f", but compared with {name} it has {difference_text(found, metric, winner, rival, stated)}"
 
 
@@ -107,7 +108,7 @@ def undecided_line(summary: Summary) -> str:
 
 def _leads(decision: Decision) -> str:
     assert decision.winner is not None
-    name = wording.quoted(setting_of(decision.winner, decision))
+    name = quoted(setting_of(decision.winner, decision))
     if avoided := decision.aside.get(decision.tied[0]):
         return f"{name} leads by avoiding {outcome_noun(avoided[0])}"
     return f"{name} leads in the {noun_of(decision.ahead[0])}"
@@ -214,7 +215,7 @@ def _concession(metric: Measure, share: float, winner: Group, rival: Group) -> s
 
 def _outweighing(decision: Decision, winner: Group, rival: Group, stated: Stated) -> str:
     losses = [_concession(metric, share, winner, rival) for metric, share in decision.conceded(rival).items()]
-    against = f"compared with {wording.quoted(setting_of(rival, decision))}, " * (len(decision.groups) > 2)
+    against = f"compared with {quoted(setting_of(rival, decision))}, " * (len(decision.groups) > 2)
     return f"{against}it has {listed(_differences(decision, winner, rival, stated))}, and {listed(losses)}"
 
 
@@ -328,12 +329,12 @@ def _doubt(decision: Decision, winner: Group, summary: Summary, stated: Stated) 
 def _lead(decision: Decision, winner: Group) -> str:
     """Which setting leads, and the first metric in which its median is better than that of its closest rival."""
     rival, ahead = decision.tied[0], decision.ahead
-    leads = f"So far {wording.quoted(setting_of(winner, decision))} leads"
+    leads = f"So far {quoted(setting_of(winner, decision))} leads"
     if not ahead or rival in decision.aside:
         return f"{leads}."
     metric = ahead[0]
     if any(sample_of(group, metric).leads(sample_of(winner, metric)) for group in decision.groups):
-        leads += f", and is ahead of {wording.quoted(setting_of(rival, decision))}"
+        leads += f", and is ahead of {quoted(setting_of(rival, decision))}"
     return f"{leads} because of its {better_word(metric)} {noun_of(metric)}."
 
 
@@ -349,7 +350,7 @@ def _others(decision: Decision, summary: Summary, stated: Stated) -> list[str]:
         return said  # another sentence says what it did
     merit = f"the {noun_of(metric)} is {better_word(metric)}{stated.once(group, metric)}"
     did = what_it_did(group, decision.aside[group], summary)
-    return [f"With {wording.quoted(setting_of(group, decision))} {merit}, but it {did}.", *said]
+    return [f"With {quoted(setting_of(group, decision))} {merit}, but it {did}.", *said]
 
 
 def _ruled_out(decision: Decision, summary: Summary, stated: Stated) -> list[str]:

@@ -6,8 +6,9 @@ from collections.abc import Sequence
 from statistics import median
 
 from ...results.store import Row
+from ...results.table import Cell, Column, Table
 from ...trial import ClockReport, HostClock
-from ..tables.model import Cell, Column, Table, number_text, seconds_text
+from ..tables.model import number_text, seconds_text
 from .live import live, number_cell
 
 

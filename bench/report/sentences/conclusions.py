@@ -9,10 +9,11 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
+from ...results.columns import extra, metrics
 from ...results.grid import axis_title, describe, same
 from ...results.mirror import shown
 from ...results.result import Conclusion, SweepResult, observed, observed_value
-from ...results.store import Row, extra, metrics
+from ...results.store import Row
 from ...stats.contest import UNDECIDED
 from ...stats.groups import Ranking, rank
 from ...stats.looks import Look, look

@@ -13,9 +13,10 @@ from protocols.node import Node
 from protocols.retrier import RetryingClient
 
 from ...errors import UsageError
-from ...results.grid import listed, show
+from ...results.grid import show
 from ...trial import Trial
 from ...trial.params import build_configs
+from ...units import listed
 from .setup import family_of
 
 NAMED = 3

@@ -5,15 +5,15 @@ from __future__ import annotations
 import math
 from collections.abc import Mapping, Sequence
 
-from ...metrics.catalog import STALENESS
-from ...results.grid import listed, show
+from ...metrics.catalog import OUTAGE, STALENESS, UNSERVED
+from ...results.grid import show
 from ...stats.contest import UNDECIDED
 from ...stats.decision import Frequency
 from ...stats.significance import FEWEST
+from ...stats.wording import quoted
 from ...summary import Group, Measure, Summary, measure
 from ...summary.cells import CONDITIONS, conditions_of, point_text, split_by
 from ...summary.effects import MOST_CHANGES, Effects, kind_of
-from ...summary.metrics import OUTAGE, UNSERVED
 from ...summary.promises import STALE, tolerated
 from ...summary.service import (
     DOWN,
@@ -28,11 +28,11 @@ from ...summary.service import (
 )
 from ...summary.trends import Change, Trend, factor_between, follows_the_load, is_ordered, largest_change
 from ...summary.varied import BUSIEST
-from ...units import plural
+from ...units import listed, plural
 from .cell_names import COUNTED, axes_text, cells_text, either, failures_text
 from .numbers import value_text
 from .phrases import NAMED, Stated, as_sentence, at_point, fault_of, noun_of, outcome_noun, value_of
-from .wording import TIMES, quoted
+from .wording import TIMES
 
 SMALL = (0.05, 0.1, 0.2)
 """The shares that a change is said to stay below."""

@@ -10,10 +10,11 @@ from ...assessment import bias as look
 from ...results.grid import axis_title, show
 from ...results.result import SweepResult
 from ...results.store import Row
+from ...results.table import Cell, Column, Table
 from ...trial import Floor, NodeCost, Result, ServiceTimes
 from ...trial.harness import DISTURBING_LOAD
 from ...units import length_text
-from ..tables.model import Cell, Column, Table, groups, number_text, seconds_text
+from ..tables.model import groups, number_text, seconds_text
 
 Text = Callable[[float | None], str]
 

@@ -4,9 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ...results.grid import listed
 from ...trial import Result
-from ...units import plural
+from ...units import listed, plural
 
 
 def told(trials: Sequence[Result]) -> list[str]:

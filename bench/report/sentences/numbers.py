@@ -4,11 +4,9 @@ from __future__ import annotations
 
 import math
 
-from ...metrics.catalog import CATCH_UP, METRICS, OVERALL_LATENCIES
+from ...metrics.catalog import CATCH_UP, CENSORED, LATENCIES, METRICS, OVERALL_LATENCIES
 from ...results import fault_phases
 from ...results.answer import shown
-from ...results.figure import LATENCIES
-from ...results.store import CENSORED
 from ...summary import Estimate, Measure
 from ...summary.percentiles import pool_of
 from ...trial import Result

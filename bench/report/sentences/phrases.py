@@ -9,13 +9,14 @@ from dataclasses import dataclass, field
 import msgspec
 
 from ...checkers import harm as harms
+from ...metrics.catalog import CENSORED, UNSERVED
+from ...metrics.sustained import overloaded
 from ...results.decision import Difference
-from ...results.grid import axis_title, listed
-from ...results.store import CENSORED
+from ...results.grid import axis_title
 from ...summary import Decision, Group, Measure, Summary, measure
 from ...summary.cells import point_text
-from ...summary.metrics import UNSERVED, overloaded
 from ...summary.outcomes import OVERLOAD, RISKS, UNPROVEN, UNRECOVERED, VIOLATION, VOID
+from ...units import listed
 from . import wording
 from .numbers import estimate_text
 from .setup import faults_text

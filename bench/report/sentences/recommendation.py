@@ -4,17 +4,26 @@ from __future__ import annotations
 
 import math
 
-from ...results.grid import listed
+from ...metrics.catalog import LONGEST_OUTAGE, OUTAGE, UNSERVED
 from ...summary import Group, Summary
 from ...summary.cells import point_text
-from ...summary.metrics import LONGEST_OUTAGE, OUTAGE, UNSERVED, measure
+from ...summary.metrics import measure
 from ...summary.outcomes import outcomes_of
+from ...units import listed
 from . import unresolved, wording
 from .choice import choice_text, short_choice, undecided_line, untried, why_unserved
 from .effects import effects_text, further_effects
-from .phrases import OUTCOMES, Stated, capitalized, noun_of, some_of, value_of, what_it_did, where_of
-from .phrases import outcome_noun as outcome_noun
-from .phrases import outcome_text as outcome_text
+from .phrases import (
+    OUTCOMES,
+    Stated,
+    capitalized,
+    noun_of,
+    outcome_text,
+    some_of,
+    value_of,
+    what_it_did,
+    where_of,
+)
 from .reservations import reservations
 
 NO_TREND = "No two cells that can be compared differ in only one axis. See the table."

@@ -16,6 +16,7 @@ from ...faults.spec import LossyLink
 from ...metrics.guarded import RESOURCE_LOST
 from ...network.placement import regions_of
 from ...network.spec import loses_messages
+from ...stats.wording import quoted
 from ...summary import Group
 from ...trial import Result, Trial
 from ...trial.leader_region import can_place_leader
@@ -25,7 +26,6 @@ from ...units import plural
 from .log_coverage import TO_TEST, coverage, worst_command
 from .setup import family_of
 from .sharing import shared_cores
-from .wording import quoted
 
 
 @dataclass(frozen=True)

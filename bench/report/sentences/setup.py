@@ -17,6 +17,7 @@ from ...network.placement import placement
 from ...network.spec import Network
 from ...results.grid import UNUSED, axis_title, show
 from ...results.result import SweepResult
+from ...stats.wording import quoted
 from ...subject import subject_of
 from ...trial import Trial
 from ...trial.mutation import brought
@@ -24,7 +25,6 @@ from ...units import exact_duration, plural
 from ...workload.kind import Mix
 from ...workload.loads import REGISTER, kind_of, mix_of, served
 from ..tables.model import number_text, seconds_text, world
-from .wording import quoted
 
 FAULTS_SHOWN = PROTOCOLS_SHOWN = 6
 VALUES_SHOWN = 12

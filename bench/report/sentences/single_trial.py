@@ -13,9 +13,10 @@ from ...metrics.ranges import range_text
 from ...metrics.terms import KEPT_CONNECTING
 from ...results.files import report_damage
 from ...results.result import UNRECOVERED, SweepResult
+from ...results.table import Cell, Column, Table
 from ...subject import subject_of, title_of
 from ...trial import Result, promises
-from ..tables.model import Cell, Column, Table, figure_cell, latency_cell, number_text, outage_cell, seconds_text, world
+from ..tables.model import figure_cell, latency_cell, number_text, outage_cell, seconds_text, world
 from ..tables.stages import ramp_text
 from .protocol_metrics import matters
 

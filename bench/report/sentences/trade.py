@@ -5,14 +5,14 @@ from __future__ import annotations
 import math
 from dataclasses import replace
 
-from ...results.grid import listed, show
+from ...results.grid import show
 from ...stats.decision import is_above
 from ...stats.significance import MARGIN
 from ...summary import Decision, Group
 from ...summary.promises import risk_of, tolerated
 from ...summary.trends import factor_between
 from ...summary.varied import READS_AND_WRITES
-from ...units import plural
+from ...units import listed, plural
 from . import wording
 from .cell_names import axes_text
 from .phrases import Stated, better_word, difference_text, noun_of, outcome_noun

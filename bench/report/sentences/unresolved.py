@@ -5,13 +5,13 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator, Sequence
 
+from ...stats.wording import quoted
 from ...summary import Decision, Group, Measure, Summary
 from ...summary.metrics import Reading
 from ...summary.percentiles import Pool
 from ...summary.unresolved import OpenBound, Remedy, rate_to_tell, remedy_text
 from .numbers import value_text
 from .phrases import as_sentence, better_word, noun_of, some_of
-from .wording import quoted
 
 
 def sentences(summary: Summary) -> list[str]:

@@ -7,9 +7,10 @@ from statistics import median
 
 from ...assessment import bias as look
 from ...results.store import Row
+from ...results.table import Cell, Column, Table
 from ...trial import Bias, MachineBias, Result
 from ...units import plural
-from ..tables.model import Cell, Column, Table, seconds_text
+from ..tables.model import seconds_text
 from .live import Text, count_text, live, number_cell, share_text
 
 MOST_SENTENCES = 3

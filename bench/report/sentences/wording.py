@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from ...results.decision import Difference, Risk
-from ...results.grid import axis_title, listed
+from ...results.grid import axis_title
 from ...stats.decision import EQUAL
-from ...stats.wording import quoted as quoted
+from ...stats.wording import quoted
+from ...units import listed
 
 MARKS = {"decided": "recommended", "equal": "recommended", "undecided": "leads so far"}
 """What a table calls the leader in each form of the answer."""

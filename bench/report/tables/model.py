@@ -13,14 +13,13 @@ import xxhash
 from ...checkers import harm as harms
 from ...metrics.catalog import METRICS, OUTAGE, THROUGHPUT
 from ...metrics.declaration import RATE, SECONDS
+from ...results.columns import metrics
 from ...results.grid import axis_title, in_seconds, show
 from ...results.harmed import COLUMNS, UNCHECKED, Harmed
 from ...results.own import own_names
 from ...results.result import UNRECOVERED, SweepResult
-from ...results.store import Row, metrics
-from ...results.table import Cell as Cell
-from ...results.table import Column as Column
-from ...results.table import Table as Table
+from ...results.store import Row
+from ...results.table import Cell, Column, Table
 from ...summary import Group
 from ...summary.metrics import Measure, measure, own_measure
 from ...trial import Result, promises

@@ -11,13 +11,15 @@ from itertools import chain, zip_longest
 
 import msgspec
 
+from ...metrics.catalog import THROUGHPUT
+from ...metrics.sustained import overloaded
 from ...results.grid import describe
 from ...results.keys import KEY
 from ...results.mirror import shown
 from ...results.result import SweepResult
 from ...results.store import Row
 from ...summary import Group, Measure, summarize
-from ...summary.metrics import THROUGHPUT, Estimate, counts, measure, overloaded
+from ...summary.metrics import Estimate, counts, measure
 from ...trial import Result
 from ..benchmark.disturbance import disturbances
 from ..sentences.numbers import estimate_text

@@ -9,9 +9,8 @@ from collections.abc import Iterator, Sequence
 from ...assessment.bias import SATURATED, doubts
 from ...faults.spec import FaultRecord
 from ...metrics.utilization import LINK
-from ...results.grid import listed
 from ...trial import Result, SlowOperation
-from ...units import plural, seconds
+from ...units import listed, plural, seconds
 from ..sentences.numbers import estimate_text
 from ..tables.model import seconds_text
 from .cells import CellTrials, reading_text

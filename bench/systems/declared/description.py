@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, field, fields
+from dataclasses import dataclass, fields
 from typing import TYPE_CHECKING, Any, Generic, Literal, TypeVar
 
 import msgspec
@@ -67,12 +67,11 @@ class Capabilities:
     packet_links: bool = False
     power_loss: bool = False
     generators: bool = False
-    # The record of the released API identifies the default of Description.capabilities by its repr.
-    own_addresses: bool = field(default=False, repr=False)
-    independent_members: bool = field(default=False, repr=False)
-    private_network: bool = field(default=False, repr=False)
-    datagrams: bool = field(default=False, repr=False)
-    upgrades: bool = field(default=False, repr=False)
+    own_addresses: bool = False
+    independent_members: bool = False
+    private_network: bool = False
+    datagrams: bool = False
+    upgrades: bool = False
 
     @property
     def spans_privately(self) -> bool:

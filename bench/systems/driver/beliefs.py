@@ -6,7 +6,8 @@ from collections.abc import Iterable, Sequence
 from typing import Any
 
 from ...faults.spec import FaultRecord
-from ...runtime.opinions import DEEMED_DOWN, DEEMED_UP, agreed
+from ...metrics.detection import DEEMED_DOWN, DEEMED_UP
+from ...runtime.opinions import agreed
 from ...trial.record import KILLS, Mark, RunRecord
 
 

@@ -19,7 +19,6 @@ from ..declared.settings import LockSettings
 from ..locks.holders import LOCK_ALLOWS, Library, lock_promises
 from .existing import Channels, ExistingEtcd
 from .grpc import Grpc
-from .program import CHANNEL as CHANNEL
 from .program import ERRORS, ETCD, PEER, connect, url
 from .short_path import ShortEtcd, stored
 

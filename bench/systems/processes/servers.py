@@ -34,9 +34,7 @@ from . import seccomp
 from .disks import Disk
 from .environment import account, open_to_all, server_environment
 from .excerpt import excerpt
-from .ports import LOOPBACK as LOOPBACK
-from .ports import free_ports as free_ports
-from .ports import reserve_ports
+from .ports import LOOPBACK, reserve_ports
 from .sampler import Sampler, connected, owners_of_sockets
 from .sockets import owner_of
 from .syncs import Seen, Syncs

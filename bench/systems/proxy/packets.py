@@ -24,9 +24,7 @@ from ...runtime.ray.orders import Address
 from ..processes.namespaces import MTU, Namespace
 from ..processes.wire import IP_AT
 from .links import Pair
-from .peers import BaseRelay, encode
-from .peers import Plan as Plan
-from .peers import Report as Report
+from .peers import BaseRelay, Plan, Report, encode
 
 CLIENTS = "clients"
 """The name of the namespace in which the load runs."""

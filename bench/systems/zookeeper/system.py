@@ -18,8 +18,7 @@ from ..declared import Asked, Capabilities, Cluster, Declared, Member, Options, 
 from ..declared.defaults import DefaultFloat, DefaultInt
 from ..declared.settings import LockSettings
 from ..locks.holders import LOCK_ALLOWS, Library, lock_promises
-from .client import ZooKeeperClient as ZooKeeperClient
-from .greeting import greeting as greeting
+from .client import ZooKeeperClient
 from .greeting import with_advertised
 from .program import ELECTION, PEER, ZOOKEEPER, server_id, status
 

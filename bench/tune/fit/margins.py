@@ -11,10 +11,12 @@ from typing import NamedTuple
 import numpy as np
 
 from ...report.sentences.phrases import outcome_noun
-from ...results.grid import axis_title, listed, show
+from ...results.grid import axis_title, show
+from ...units import listed
 from ..curve import Curve, Dot
+from ..declarations import Point
 from ..goals import labels_of, name_of
-from ..study import Point, Study
+from ..study import Study
 from .model import Model
 from .observations import Rule
 from .risks import Event

@@ -12,8 +12,9 @@ from threadpoolctl import ThreadpoolController
 
 from ...summary.outcomes import FATAL, VOID
 from ..choice import aims_of
+from ..declarations import Point
 from ..log import Measurement
-from ..study import Point, Study
+from ..study import Study
 from .costs import Cost, compromise, in_order
 from .observations import Observation, Rule
 from .risks import Confirmation, Event, Level, Risk, tolerated_in

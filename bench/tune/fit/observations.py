@@ -11,9 +11,10 @@ from ...assessment.machine import worth_repeating
 from ...summary.metrics import Estimate
 from ...summary.outcomes import OVERLOAD, VOID, is_final
 from .. import metrics
+from ..declarations import Constraint, Point
 from ..log import Measurement
 from ..search import broken_flags, value
-from ..study import SEEN, Constraint, Point, Study
+from ..study import SEEN, Study
 
 SELDOM = 0.1
 """The judge accepts some bad outcomes in up to half of the trials. A fit aims at no more than this share."""

@@ -11,10 +11,11 @@ from itertools import cycle
 
 from .. import metrics
 from ..confirming import Again, Contest, Measure, defaults_of, on_fresh_seeds
+from ..declarations import Point, Searched
 from ..log import Measurement, same_point
 from ..search import Candidate, Search, finalists, same_setting, with_aside
 from ..starts import starts
-from ..study import Point, Searched, Study
+from ..study import Study
 from ..unresolved import best_in_doubt
 from ..width import Generations
 from .model import Model

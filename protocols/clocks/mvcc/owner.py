@@ -7,7 +7,6 @@ from bisect import bisect_right, insort
 from ...node import Context, Durable, on, on_timer
 from ...sessions import Evicted, SessionTable
 from ..reserve import Reserve
-from .config import MOST_WAITING as MOST_WAITING
 from .messages import Applied, Apply, Fetch, Fetched, Put, Restart, Session
 from .monitor import Monitor
 from .timestamps import CLOCKS

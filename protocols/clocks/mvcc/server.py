@@ -12,7 +12,6 @@ from ...locking.guarded import place
 from ...node import SECOND, Context, Durable, Node, on, on_timer
 from ...partitioning.ring import natural
 from ...sessions import SessionTable
-from .config import MOST_READS as MOST_READS
 from .messages import Applied, Apply, Done, Fetch, Fetched, Get, Ping, Pong, Put, Restart, Session
 from .owner import Owner
 

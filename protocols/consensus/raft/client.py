@@ -17,7 +17,7 @@ from ...requests import APPLICABLE, Applicable, Read
 from ..failover import FailoverClient
 from .config import ClientConfig
 from .messages import ClientRequest, Deposed, Done, Expired, Opened, OpenSession, Refused
-from .pending import Pending as Pending
+from .pending import Pending
 
 
 class Client(FailoverClient[Pending]):

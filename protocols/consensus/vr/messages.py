@@ -5,7 +5,6 @@ from __future__ import annotations
 import msgspec
 
 from ...statemachine import Command
-from ..transfer import GetState as GetState
 
 # --- on disk ---------------------------------------------------------------------------------------------------------
 

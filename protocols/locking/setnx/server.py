@@ -10,7 +10,6 @@ import msgspec
 
 from ...node import SECOND, Context, Durable, Node, on
 from ..guarded import Guarded
-from .config import RESERVED as RESERVED
 from .config import ServerConfig
 from .messages import Busy, Extend, Extended, Free, Take, Taken
 

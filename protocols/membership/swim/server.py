@@ -9,8 +9,6 @@ import msgspec
 
 from ...node import SECOND, Context, Drain, Durable, Node, on, on_admin, on_timer
 from ..asking import Answer, Ask
-from .config import JOIN_RETRY_S as JOIN_RETRY_S
-from .config import MOST_RELAYS as MOST_RELAYS
 from .config import SwimConfig
 from .formulas import confirmations_wanted, health, retransmit_limit, scaled, suspicion_min, suspicion_timeout
 from .members import Known, Members

@@ -23,7 +23,6 @@ from ...node import SECOND, Context, Durable, on, on_event, on_timer
 from ..heartbeat.messages import Suspect, Trust
 from ..heartbeat.server import Server as Detector
 from .changing import Changing
-from .config import BATCH as BATCH
 from .group import Base, View
 from .messages import MESSAGES, Accepted, Decide, Decision, Entry, Hello, Order, Promised
 from .ordering import Ordering

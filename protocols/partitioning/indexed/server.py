@@ -21,7 +21,6 @@ import msgspec
 from ...node import SECOND, Context, Durable, Node, on, on_timer
 from ...requests import Cas
 from ...sessions import Evicted, SessionTable
-from .config import WAITING as WAITING
 from .config import TableConfig
 from .messages import Applied, Ask, Change, Done, Fetch, Keys, Record, Result, Row, Rows, Scan, Search, Update, Updates
 from .placing import Placing, number_of

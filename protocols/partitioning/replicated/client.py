@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from ...consensus.raft import Client as RaftClient
 from ...node import Context, Durable, Node, on_request
-from ...requests import EXECUTABLE, Executable
+from ...requests import Cas, Dequeue, Enqueue, Read, Write
 from .config import ClientConfig
 from .joining import join
 from .placing import group_of
@@ -19,8 +19,8 @@ class Client(Node):
         """Nobody has been asked yet."""
         self.groups: dict[int, tuple[Context, RaftClient]] = {}
 
-    @on_request(*EXECUTABLE)
-    def request(self, ctx: Context, operation: int, request: Executable) -> None:
+    @on_request(Read, Write, Cas, Enqueue, Dequeue)
+    def request(self, ctx: Context, operation: int, request: Read | Write | Cas | Enqueue | Dequeue) -> None:
         """Of the group that has the key."""
         group = group_of(request.key, self.config.groups, self.config.hash_function)
         if group not in self.groups:

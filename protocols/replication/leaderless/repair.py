@@ -6,8 +6,6 @@ from typing import Any
 
 from ...node import SECOND, Context, Durable, on, on_timer
 from . import items
-from .config import BATCH as BATCH
-from .config import PAGE as PAGE
 from .coordinator import Coordinator
 from .items import Item
 from .messages import Compare, Differ, Exchange, Fill, Filled, Handoff, Identity

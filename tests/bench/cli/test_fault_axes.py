@@ -12,8 +12,9 @@ from bench import load, make_trial, run_sweep
 from bench.errors import UsageError
 from bench.faults.notation import format_fault
 from bench.report.sentences.recommendation import recommendation
+from bench.results.columns import metrics
 from bench.results.own import IDENTITY
-from bench.results.store import RunFolder, metrics
+from bench.results.store import RunFolder
 from bench.spec.vocabulary import Vocabulary
 from bench.sweep import Options, Sweep, summarize
 from tests.bench.spec.describing import protocol_sweep

@@ -10,7 +10,7 @@ from bench.compare.comparing import compare
 from bench.compare.sides import Side
 from bench.metrics.catalog import MEASURED, METRICS, OPTIONAL, SECTIONS, metric_of
 from bench.metrics.terms import versions_differ
-from bench.results.store import all_columns, metrics
+from bench.results.columns import all_columns, metrics
 from bench.summary.metrics import column_of, measure
 from bench.trial import METRICS_VERSION, Result
 from tests.bench.results.earlier import stored_earlier

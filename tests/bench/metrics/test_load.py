@@ -13,6 +13,7 @@ from bench.history import FAIL, INFO, NEVER, History
 from bench.metrics import outage
 from bench.metrics.latency import Latencies, latencies, quantiles
 from bench.metrics.requests import Requests
+from bench.metrics.silences import maximal_gap_quantile
 from bench.metrics.throughput import throughput
 from bench.metrics.timeline import timeline
 from bench.trial import Latency, Operations
@@ -146,7 +147,7 @@ def held(start: int, end: int, answered: int | None = None) -> list[dict[str, in
 
 def test_the_gap_formula_agrees_with_simulated_gaps() -> None:
     longest = np.random.default_rng(7).exponential(1 / 50, size=(4000, 300)).max(axis=1)
-    assert outage.maximal_gap_quantile(300, 50) == pytest.approx(np.quantile(longest, 0.95), rel=0.03)
+    assert maximal_gap_quantile(300, 50) == pytest.approx(np.quantile(longest, 0.95), rel=0.03)
 
 
 @pytest.mark.parametrize("faults", [[], [crash(S)]])
@@ -239,7 +240,7 @@ def test_nothing_acknowledged_is_unavailable_throughout_without_a_resolution() -
 
 
 def test_maximal_gap_quantile_of_one_gap_is_the_exponential_quantile() -> None:
-    assert outage.maximal_gap_quantile(1, 2.0, 0.5) == pytest.approx(math.log(2) / 2)
+    assert maximal_gap_quantile(1, 2.0, 0.5) == pytest.approx(math.log(2) / 2)
 
 
 def test_answers_that_come_in_groups_leave_no_outages_between_them() -> None:

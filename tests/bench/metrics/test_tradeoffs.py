@@ -10,7 +10,7 @@ import pytest
 import bench
 from bench.refresh.stale import differences
 from bench.report.render import single
-from bench.results.store import extra
+from bench.results.columns import extra
 from bench.run import run_trial
 from bench.sweep import Options, Sweep
 from bench.trial import Result, Trial

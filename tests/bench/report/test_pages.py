@@ -20,11 +20,12 @@ from bench.report import render
 from bench.report.drawings.theme import THEMED, themed
 from bench.report.pages import downloads, violations
 from bench.report.pages.first_screen import opening
-from bench.report.pages.markdown import plain, write_markdown
+from bench.report.pages.markdown import write_markdown
 from bench.report.plotting.courses import course_of
 from bench.report.sentences import setup, single_trial
 from bench.report.sentences.conclusions import answer
 from bench.report.tables import model
+from bench.report.tables.table_files import plain
 from bench.run import run_trial
 from bench.sweep import Description, Row, SweepResult
 from bench.trial import FaultRecovery, Latency, Recovery, Result, Trial

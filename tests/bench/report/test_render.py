@@ -16,6 +16,7 @@ from bench.assessment.assess import failed
 from bench.checkers import Verdict
 from bench.errors import UsageError
 from bench.report import plots, render
+from bench.report.drawings.theme import PAPER
 from bench.report.tables import model
 from bench.report.tables.model import number_text, seconds_text
 from bench.sweep import Conclusion, Description, Panel, Row, RunFolder, SweepResult
@@ -335,7 +336,7 @@ def test_only_a_crowded_plot_has_its_points_as_pixels(points: int, pixels: bool)
     with plots.style():
         figure = Figure()
         axes = figure.subplots()
-        axes.plot(range(points), "o", markerfacecolor=plots.PAPER)
+        axes.plot(range(points), "o", markerfacecolor=PAPER)
         axes.set_xlabel("nodes")
         svg = plots.to_svg(figure, "title", "p")
     assert ("<image" in svg) == pixels and ">nodes</text>" in svg and len(svg) < plots.MOST_VECTOR_BYTES

@@ -17,9 +17,10 @@ from bench.report.benchmark.table import scores_of
 from bench.report.pages.downloads import cells_frame
 from bench.report.plotting.request import Request, requested
 from bench.report.tables.model import cell_table
+from bench.results.columns import metrics
 from bench.results.own import IDENTITY
 from bench.results.result import SweepResult, observed, observed_value
-from bench.results.store import RunFolder, metrics
+from bench.results.store import RunFolder
 from bench.summary import summarize
 from bench.summary.metrics import own_measure, short_names
 from bench.summary.thresholds import Threshold

@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 from bench.errors import UsageError
-from bench.execution.pools import connect
+from bench.execution.cluster import connect
 from bench.provenance import ROOT
 from bench.runtime.embedded import LONGEST, SOCKET_PATH, installed, job_config, namesake, short_folder, unbroken
 from bench.runtime.ray.workers.cluster import Cluster

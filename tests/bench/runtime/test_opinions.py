@@ -11,9 +11,10 @@ import bench
 from bench.checkers.logs.opinions import DEEMS_DOWN, DEEMS_UP, DOWN, UP
 from bench.faults.spec import Crash, FaultRecord
 from bench.history import HistoryBuilder
+from bench.metrics.detection import disagreement, lives, quality
 from bench.network.spec import Network
 from bench.run import run_trial
-from bench.runtime.opinions import agreed, calm, disagreement, judge, lives, opinion_log, quality, vacuous
+from bench.runtime.opinions import agreed, calm, judge, opinion_log, vacuous
 from bench.trial import Trial
 from bench.trial.record import Mark, RunRecord
 from bench.workload.spec import Workload

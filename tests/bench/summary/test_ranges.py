@@ -10,13 +10,14 @@ from typing import Any
 import pytest
 
 from bench import run_sweep
+from bench.metrics.catalog import LONGEST_OUTAGE, OUTAGE
 from bench.report.sentences.conclusions import answer
 from bench.report.sentences.numbers import estimate_text, interval_text
 from bench.stats.contest import Entry, standing
 from bench.stats.sample import Sample
 from bench.summary import Estimate, measure, summarize
 from bench.summary.bounds import Limits
-from bench.summary.metrics import LONGEST_OUTAGE, OUTAGE, Reading
+from bench.summary.metrics import Reading
 from bench.summary.unresolved import open_bound
 from bench.sweep import Threshold
 from bench.trial import ClientOutage, Harm, Latency, Result, Trial

@@ -11,7 +11,8 @@ import msgspec
 import pytest
 
 from bench.errors import UsageError
-from bench.execution.pools import RayTasks, connect
+from bench.execution.cluster import connect
+from bench.execution.pools import RayTasks
 from bench.execution.runner import in_order
 from bench.trial import Result, Trial
 

@@ -11,8 +11,9 @@ from bench.results.grid import template
 from bench.sweep import scripts
 from bench.sweep.scripts import discover, find
 from bench.trial import Trial
-from bench.tune.api import check
-from bench.tune.study import Choice, Default, Objective, Study
+from bench.tune.declarations import Choice, Default, Objective
+from bench.tune.options import check
+from bench.tune.study import Study
 
 
 @pytest.fixture(name="experiments")

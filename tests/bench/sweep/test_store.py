@@ -11,7 +11,8 @@ import pytest
 
 from bench.assessment.assess import failed
 from bench.errors import UsageError
-from bench.results.store import COMPACT_AT, Description, Row, alone
+from bench.results.lock import alone
+from bench.results.store import COMPACT_AT, Description, Row
 from bench.sweep import Counts, RunFolder, SweepResult, observed
 from bench.trial import Latency, Result, Trial
 

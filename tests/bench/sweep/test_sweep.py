@@ -21,10 +21,11 @@ import pytest
 
 from bench.errors import EXIT_HARNESS, EXIT_THRESHOLD, EXIT_UNKNOWN, HarnessError, UsageError
 from bench.execution import pools
+from bench.execution.cluster import connect
 from bench.execution.pools import Here
 from bench.provenance import ROOT
 from bench.report.sentences.conclusions import order_of_live
-from bench.results.store import alone
+from bench.results.lock import alone
 from bench.runtime.calibration import keep
 from bench.sweep import Options, Sweep, SweepResult, Threshold, phases
 from bench.sweep.progress import Tally
@@ -500,7 +501,7 @@ def test_where_ray_does_not_start_processes_do(tmp_path: Path, monkeypatch: pyte
     monkeypatch.setattr(ray, "init", init)
     monkeypatch.setattr(ray, "is_initialized", lambda: False)
     with pytest.raises(HarnessError, match=r"Ray does not start: The current node timed out during startup\.$"):
-        pools.connect(None)
+        connect(None)
     pool = pools.choose(None, address=None, jobs=None, entry=FAKE)
     assert isinstance(pool, pools.Processes)
     pool.close()

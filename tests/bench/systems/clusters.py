@@ -9,7 +9,8 @@ import pytest
 
 from bench.subject import subject_of
 from bench.systems.declared.description import Surroundings
-from bench.systems.processes.servers import LOOPBACK, Servers
+from bench.systems.processes.ports import LOOPBACK
+from bench.systems.processes.servers import Servers
 from bench.systems.registry import description_of
 from bench.trial.params import build_configs
 

@@ -7,7 +7,8 @@ import pytest
 from bench.errors import UsageError
 from bench.execution.worker import run_one
 from bench.tune import TuneOptions
-from bench.tune.api import resolve, tune
+from bench.tune.api import tune
+from bench.tune.options import resolve
 from bench.tune.scripts import load
 from bench.tune.starts import starts
 from bench.tune.system_limits import to_paste

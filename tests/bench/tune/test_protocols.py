@@ -17,7 +17,7 @@ from bench.cli import main
 from bench.errors import UsageError
 from bench.sweep.published import Published
 from bench.tune import Real, Study, Whole
-from bench.tune.api import check, resolve
+from bench.tune.options import check, resolve
 from bench.tune.search import same_setting
 from bench.tune.starts import starts
 from tests.bench.spec.describing import protocol_study

@@ -14,11 +14,12 @@ from bench.errors import UsageError
 from bench.results.store import RunFolder
 from bench.trial import Trial
 from bench.tune import Choice, Constraint, TuneOptions, advice, search, tune
-from bench.tune.api import check, exit_code, resolve
+from bench.tune.api import exit_code
 from bench.tune.confirming import Again, Contest
 from bench.tune.frames import StudyRun
 from bench.tune.log import Measurement
 from bench.tune.measuring import Wanted
+from bench.tune.options import check, resolve
 from bench.tune.page import opening
 from bench.tune.starts import starts
 

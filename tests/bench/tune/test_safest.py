@@ -12,12 +12,13 @@ from bench.stats.rare import Lengths
 from bench.sweep.scripts import FOLDER
 from bench.tune import Choice, Constraint, Objective, Rate, Study, TuneOptions, tune
 from bench.tune.confirming import Again, Contest
+from bench.tune.declarations import Point
 from bench.tune.goals import wished
 from bench.tune.log import Measurement
 from bench.tune.page import opening
 from bench.tune.scripts import load
 from bench.tune.stability import stability
-from bench.tune.study import SEEN, YOURS, Point
+from bench.tune.study import SEEN, YOURS
 
 from .studies import answer
 

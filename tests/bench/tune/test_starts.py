@@ -6,7 +6,7 @@ import pytest
 
 from bench.provenance import ROOT
 from bench.tune import TuneOptions
-from bench.tune.api import resolve
+from bench.tune.options import resolve
 from bench.tune.scripts import load
 from bench.tune.starts import starts
 

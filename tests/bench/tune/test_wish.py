@@ -13,8 +13,8 @@ from bench.provenance import ROOT
 from bench.stats.rare import Lengths
 from bench.summary.goals import goal_of
 from bench.tune import Constraint, Objective, Rate, Study, StudyResult, TuneOptions, tune
-from bench.tune.api import resolve
 from bench.tune.goals import name_of, parse, weaker
+from bench.tune.options import resolve
 from bench.tune.scripts import load
 from bench.tune.upgrades import upgrade_study
 from tests.bench.tune import studies

@@ -23,7 +23,7 @@ from typing import Any, NamedTuple
 
 from bench.history import OK
 from bench.history.storage import read_history
-from bench.systems.processes.servers import LOOPBACK
+from bench.systems.processes.ports import LOOPBACK
 from bench.systems.registry import description_of
 from tests.bench.systems.clusters import started
 

@@ -12,7 +12,8 @@ from bench.network import Constant, Network
 from bench.run import run_trial
 from bench.trial import Trial
 from bench.workload.spec import Workload
-from protocols.broadcast.buffer import WINDOW, Repair
+from protocols.broadcast.buffer import Repair
+from protocols.broadcast.config import WINDOW
 from protocols.broadcast.server import ORDERS
 from protocols.node import MILLISECOND, SECOND
 

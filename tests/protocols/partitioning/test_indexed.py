@@ -17,9 +17,9 @@ from bench.workload.loads import other_mixes
 from bench.workload.spec import Workload
 from protocols.node import Fail, Ok, Outcome
 from protocols.partitioning.indexed import Client, ClientConfig, Server, TableConfig
+from protocols.partitioning.indexed.config import WAITING
 from protocols.partitioning.indexed.invariants import differing
 from protocols.partitioning.indexed.placing import Placing, number_of, salted
-from protocols.partitioning.indexed.server import WAITING
 from protocols.registry import load
 from protocols.requests import Cas, Find, Read, Scan, Write
 

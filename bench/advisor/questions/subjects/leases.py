@@ -11,7 +11,7 @@ import numpy as np
 from ....durations.distribution import Distribution
 from ....errors import UsageError
 from ....report.drawings.canvas import GREEN, RED
-from ....report.plots import INK
+from ....report.drawings.theme import INK
 from ....results.answer import Metric, Source, counted, shown
 from ....theory.locks import lost_in_a_pause
 from .. import inputs

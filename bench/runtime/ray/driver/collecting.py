@@ -19,11 +19,12 @@ from ....trial.record import Mark, RunRecord, spans_of
 from ..machine.hostclock import monotonic_ns
 from ..orders import HostReport, LoadReport, MarkNote, NodeReport
 from ..workers.calls import answers
+from .effects import ANSWER_S
 from .fetching import Fetcher, NodeNotes
 from .measured import acknowledged, bias_of, bound_by_generator, node_costs, spent_since, whole_load
 from .messages import read_batches, recording
 from .recorders import report as clock_report
-from .supervisor import ANSWER_S, Supervisor
+from .supervisor import Supervisor
 
 _decode = msgspec.msgpack.decode
 

@@ -44,10 +44,11 @@ from ..machine.hostclock import monotonic_ns
 from ..orders import HostReport, NodeReport
 from ..workers.calls import answered, answers
 from .collecting import add_messages, fetch_reports, record_of
+from .effects import ANSWER_S
 from .faults import Injector
 from .pool import CREATE_S
 from .spares import spares_for
-from .supervisor import ANSWER_S, Supervisor
+from .supervisor import Supervisor
 from .watch import Watch
 
 LEAD_NS = 15_000_000

@@ -26,8 +26,8 @@ from ..node.health import PATIENCE
 from ..node.program import INITIALISED
 from ..orders import Event, HostReport, NodeReport
 from ..workers.calls import answered, answers
+from .effects import ANSWER_S
 from .liverun import PROBE_MARGIN_S, LiveRun
-from .supervisor import ANSWER_S
 
 CHECK = "node-protocol"
 LOOK_S = 0.02

@@ -32,8 +32,7 @@ from ..workers.worker import Worker
 from .clocks import Clocks
 from .crew import Crew
 from .delivery import deliver
-from .effects import ANSWER_S as ANSWER_S
-from .effects import Order
+from .effects import ANSWER_S, Order
 from .placements import Hit, Placement, apart, enumeration, process_zones
 from .pool import CREATE_S, Pool
 from .recorders import Recorders

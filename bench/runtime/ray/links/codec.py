@@ -23,8 +23,7 @@ import msgspec
 from protocols.node import Node, message_types
 
 from ...child import Scoped
-from ...decoding import is_mixed, union_of
-from ...decoding import message_decoder as message_decoder
+from ...decoding import is_mixed, message_decoder, union_of
 from ...sizes import MAX_FRAME as MAX_FRAME  # what a body holds at most
 from ...sizes import size_of
 

@@ -21,12 +21,13 @@ from protocols.node import Node
 
 from ....history.emitted import described
 from ....trial.record import QUIET
+from ...decoding import message_decoder
 from ...engine import Engine
 from ...root import Root
 from ...sim.clock import EPOCH, Clock
 from ...stamping import restated
 from ...world import TimerId
-from ..links.codec import message_decoder, size_received
+from ..links.codec import size_received
 from ..links.interface import BUFFER_LIMIT
 from ..machine.alarm import Alarm
 from ..machine.hostclock import monotonic_ns

@@ -31,6 +31,7 @@ from bench.report.pages import checked, downloads, index, markdown
 from bench.report.render import Kept, page
 from bench.report.sentences import conclusions
 from bench.report.tables import flagged, model
+from bench.report.tables.table_files import plain
 from bench.results import harmed
 from bench.results.figure import figure_of
 from bench.results.store import Description, Row, RunFolder
@@ -121,7 +122,7 @@ def test_a_run_with_a_caveat_has_it_in_its_headline_and_is_not_green(tmp_path: P
     caveat = promises.caveat(run.harm, run.harm_reason, run.checks)
     assert f'<span class="word amber">VALID</span>{caveat.replace("<", "&lt;").replace(">", "&gt;")}</p>' in html
     assert not GREEN.search(html) and "<b>c1" not in html
-    assert f"**VALID**{markdown.plain(caveat)}" in markdown.text(single(run, tmp_path), NOTHING)
+    assert f"**VALID**{plain(caveat)}" in markdown.text(single(run, tmp_path), NOTHING)
     (tmp_path / "run").mkdir()
     (tmp_path / "run" / "result.json").write_bytes(msgspec.json.encode(run))
     (entry,) = index.entries(tmp_path)

@@ -10,7 +10,7 @@ import msgspec
 from bench.assessment.bias import doubts
 from bench.report.render import page, single
 from bench.report.sentences import live, warnings
-from bench.report.tables.model import Table
+from bench.results.table import Table
 from bench.runtime.calibration import Calibration
 from bench.sweep import Description, Row, SweepResult
 from bench.trial import Bias, DelayError, Floor, MachineBias, NodeCost, Projection, Result, ServiceTimes, Trial

@@ -8,13 +8,14 @@ import msgspec
 import pytest
 
 import bench
+from bench.metrics.sustained import overloaded
 from bench.report.sentences.protocol_metrics import matters
 from bench.runtime.maelstrom.figures import at_the_servers, stable_latencies
 from bench.runtime.maelstrom.metrics import LONGEST, MOST_NAMES, MetricReader, Reported, combined
 from bench.single.summary import closing_line
 from bench.subject import subject_of
 from bench.summary.goals import goal_of
-from bench.summary.metrics import measure, overloaded
+from bench.summary.metrics import measure
 from bench.sweep.probes import sustained
 from bench.trial import Trial
 from bench.tune.goals import wished

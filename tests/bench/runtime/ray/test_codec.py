@@ -10,6 +10,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from bench.runtime.child import Scoped
+from bench.runtime.decoding import message_decoder
 from bench.runtime.ray.links.codec import (
     CHECKED_AT,
     GONE,
@@ -26,7 +27,6 @@ from bench.runtime.ray.links.codec import (
     frame,
     hello_frame,
     intact,
-    message_decoder,
     read_hello,
 )
 from protocols.consensus.raft.client import Client

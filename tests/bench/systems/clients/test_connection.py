@@ -9,7 +9,7 @@ import pytest
 
 from bench.systems.clients.connection import Connection, Reconnecting
 from bench.systems.interface import Refused, Unsure
-from bench.systems.processes.servers import LOOPBACK
+from bench.systems.processes.ports import LOOPBACK
 
 
 class Lines(Connection):

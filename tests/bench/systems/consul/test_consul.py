@@ -11,8 +11,8 @@ import pytest
 
 from bench.errors import UsageError
 from bench.faults.notation import parse_fault
+from bench.metrics.detection import DEEMED_DOWN
 from bench.run import run_trial
-from bench.runtime.opinions import DEEMED_DOWN
 from bench.systems.consul import system as consul
 from bench.systems.consul.lock_client import NODE
 from bench.systems.consul.program import ERRORS, Failed, call, connect

@@ -11,8 +11,8 @@ import pytest
 
 from bench import make_trial
 from bench.errors import UsageError
+from bench.metrics.detection import DEEMED_DOWN
 from bench.run import run_trial
-from bench.runtime.opinions import DEEMED_DOWN
 from bench.systems.declared import Member, Role
 from bench.systems.driver.family import family_of
 from bench.systems.pekko.program import PEKKO, Lines

@@ -13,7 +13,8 @@ from bench.network.latency import Constant, Latency
 from bench.network.spec import Network
 from bench.runtime.ray.orders import LinkTrouble
 from bench.systems.processes.namespaces import DRIVER, address_of
-from bench.systems.proxy.packets import CLIENTS, Plan, Report
+from bench.systems.proxy.packets import CLIENTS
+from bench.systems.proxy.peers import Plan, Report
 from bench.systems.proxy.relaying import RelayProcess
 
 TOKEN = b"the secret of this trial"

@@ -25,7 +25,7 @@ from bench.systems.driver.between import Between, between, check_fault, common_f
 from bench.systems.driver.linkfaults import together, troubles_of
 from bench.systems.interface import Refused, Unsure
 from bench.systems.processes import namespaces
-from bench.systems.processes.servers import free_ports
+from bench.systems.processes.ports import free_ports
 from bench.systems.proxy.links import HOST, Links
 from bench.systems.registry import OURS
 from bench.trial import Trial

@@ -13,7 +13,7 @@ import uvloop
 from bench.network.latency import Constant
 from bench.runtime.ray.machine.alarm import Alarm
 from bench.runtime.ray.orders import LinkTrouble
-from bench.systems.processes.servers import free_ports
+from bench.systems.processes.ports import free_ports
 from bench.systems.proxy.links import HOST, MOST_UNNAMED, UNNAMED, Links
 
 MS = 1_000_000

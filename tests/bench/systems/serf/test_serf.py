@@ -10,9 +10,10 @@ import pytest
 from bench.faults.notation import parse_fault
 from bench.faults.spec import FaultRecord
 from bench.history import HistoryBuilder
+from bench.metrics.detection import DEEMED_DOWN
 from bench.network.spec import Network
 from bench.run import run_trial
-from bench.runtime.opinions import DEEMED_DOWN, calm
+from bench.runtime.opinions import calm
 from bench.systems.driver.beliefs import all_trusted
 from bench.systems.interface import Refused
 from bench.systems.processes import namespaces

@@ -18,7 +18,9 @@ from bench.systems.declared.description import Surroundings
 from bench.systems.interface import Refused
 from bench.systems.proxy.links import Links
 from bench.systems.registry import description_of
-from bench.systems.zookeeper.system import DECLARED, ZooKeeperClient, ZooKeeperSettings, greeting
+from bench.systems.zookeeper.client import ZooKeeperClient
+from bench.systems.zookeeper.greeting import greeting
+from bench.systems.zookeeper.system import DECLARED, ZooKeeperSettings
 from bench.trial import Trial
 from bench.workload.spec import Workload
 from protocols.requests import Cas, Read, Write

@@ -5,8 +5,9 @@ from __future__ import annotations
 import pytest
 
 from protocols.consensus.clients import Done, Redirect
+from protocols.consensus.transfer import GetState
 from protocols.consensus.vr.config import ServerConfig, merged, primary_of
-from protocols.consensus.vr.messages import Commit, GetState, Prepare, PrepareOk
+from protocols.consensus.vr.messages import Commit, Prepare, PrepareOk
 
 from ..group import write
 from .hand import DISKLESS, Group

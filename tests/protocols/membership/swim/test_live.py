@@ -8,8 +8,8 @@ from __future__ import annotations
 import pytest
 
 from bench.faults.spec import Crash
+from bench.metrics.detection import DEEMED_DOWN
 from bench.run import run_trial
-from bench.runtime.opinions import DEEMED_DOWN
 from bench.runtime.ray.driver.session import RaySession
 from bench.trial import Trial
 from bench.workload.spec import Workload

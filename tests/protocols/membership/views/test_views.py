@@ -8,9 +8,9 @@ import msgspec
 import pytest
 
 from bench.faults.spec import Byzantine, Crash, Cut, Pause, SlowLink
+from bench.metrics.detection import disagreement
 from bench.network import Constant, Lognormal, Network
 from bench.run import run_trial
-from bench.runtime.opinions import disagreement
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
 from bench.workload.spec import Workload

@@ -6,11 +6,11 @@ from typing import Any
 
 import pytest
 
-from bench.assessment.assess import promised
 from bench.errors import UsageError
 from bench.network import Exponential, Network
 from bench.run import run_trial
 from bench.trial import Trial
+from bench.trial.claims import promised
 from bench.trial.mutation import load_family
 from bench.trial.params import build_configs
 from bench.workload.spec import Workload
