@@ -149,7 +149,7 @@ def run_trial(
     prepared = subject.prepare(trial)
     if trial.runtime != "sim":
         require_linux()
-    if trial.existing is not None and (visit is None or visit.trial is not trial):
+    if trial.connect is not None and (visit is None or visit.trial is not trial):
         raise UsageError(
             f"this trial loaded a {trial.protocol} that it did not start, which is contacted only when you name it: "
             "give its address to bench run --connect"

@@ -38,18 +38,7 @@ from ..network.delivered import delay_warnings
 from ..network.replay import Replays
 from ..runtime import opinions
 from ..stats.steady import steady_from
-from ..trial import (
-    METRICS_VERSION,
-    ClockReport,
-    Floor,
-    Latency,
-    LeaderChange,
-    Messages,
-    Operations,
-    Recovery,
-    Result,
-    Trial,
-)
+from ..trial import ClockReport, Floor, Latency, LeaderChange, Messages, Operations, Recovery, Result, Trial
 from ..trial.claims import allowed_because, excused, promised, stated, withdrawn
 from ..trial.clockbound import skew_figures
 from ..trial.happened import happened_in
@@ -59,6 +48,7 @@ from ..trial.leader_region import leader_changes, misplaced_leader
 from ..trial.promises import LIVENESS
 from ..trial.record import RunRecord, events_of
 from ..trial.regions import client_regions
+from ..trial.result import METRICS_VERSION
 from ..units import nanoseconds, seconds
 from ..workload.loads import beyond, figures, kind_of, writes_of
 from . import machine

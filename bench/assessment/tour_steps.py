@@ -5,7 +5,7 @@ from __future__ import annotations
 import msgspec
 
 from ..checkers.verdict import Verdict
-from ..faults.tour import Step, Tour
+from ..faults.tour import Step
 from ..history import NEVER
 from ..trial import Trial
 from ..trial.record import RunRecord, moment
@@ -16,7 +16,7 @@ def with_step(violation: Verdict, trial: Trial, record: RunRecord) -> Verdict:
 
     A lost write may be missed only much later, so the step in which it was acknowledged is named too.
     """
-    if not isinstance(tour := trial.tour, Tour):
+    if (tour := trial.tour) is None:
         return violation
     at = moment(violation, record)
     if at is None:  # a server's exit ends the trial, and a lack of liveness shows after it

@@ -6,7 +6,6 @@ from collections import Counter
 from collections.abc import Iterable
 from typing import NamedTuple
 
-import msgspec
 import numpy as np
 
 from protocols.family import Family
@@ -121,7 +120,7 @@ def not_preloaded(trial: Trial, record: RunRecord) -> str:
     """A sentence if preloading gave up, so that the load met other data than was asked for; else empty."""
     load = trial.workload
     stopped = record.cut_short or not record.load_end  # by a program, or by a violation
-    if not load.preloaded or stopped or (written := keys_preloaded(record.history)) == load.keys:
+    if not load.preload or stopped or (written := keys_preloaded(record.history)) == load.keys:
         return ""
     return f"preloading stopped after {written:,} of {load.keys:,} keys, because no further write was acknowledged"
 
@@ -156,7 +155,7 @@ def unfired(trial: Trial, record: RunRecord) -> str | None:
     Nor is ``depose`` beside a nemesis: the torture adds it although some parameters leave a protocol without a leader.
     A tour lists such faults as not tried.
     """
-    if trial.tour is not msgspec.UNSET:
+    if trial.tour is not None:
         return None
     end = record.load_end or trial.duration
     fired = Counter(

@@ -65,7 +65,7 @@ def command(
     if key is None and is_script(run):
         return replay_script(run, page, span, quiet=quiet)
     recorded = single_runs.load(run) if key is None else trial_of_sweep(run, key)
-    if recorded.trial.existing is not None:
+    if recorded.trial.connect is not None:
         raise UsageError(
             f"{shown(recorded.path)} is a run of a server that it did not start, which is not contacted unasked; "
             f"this loads it again: {command_of(recorded.trial)}"

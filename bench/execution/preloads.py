@@ -5,7 +5,6 @@ from __future__ import annotations
 import time
 from collections.abc import Sequence
 
-from msgspec import UNSET
 from msgspec.structs import replace
 
 from ..network.telling import usual_round_trip
@@ -23,7 +22,7 @@ LONG_S = 10.0
 
 def without_long_preload(trial: Trial) -> Trial:
     """The trial that an estimate may run. :func:`simulated_preload_s` is the time that it saves."""
-    return replace(trial, workload=replace(trial.workload, preload=UNSET)) if _is_long(trial) else trial
+    return replace(trial, workload=replace(trial.workload, preload=False)) if _is_long(trial) else trial
 
 
 def simulated_preload_s(trial: Trial, entry: str = ENTRY) -> float:
@@ -32,7 +31,7 @@ def simulated_preload_s(trial: Trial, entry: str = ENTRY) -> float:
         return 0.0
 
     def timed(keys: int) -> float:
-        load = replace(trial.workload, keys=keys, script=(), conflict_share=UNSET)
+        load = replace(trial.workload, keys=keys, script=(), conflict_share=None)
         piece = replace(trial, workload=load, duration=NS_PER["ms"], warmup=0, faults=(), nemesis=None)
         began = time.perf_counter()
         run_one(piece, entry)
@@ -45,14 +44,14 @@ def simulated_preload_s(trial: Trial, entry: str = ENTRY) -> float:
 def live_preload_s(trial: Trial) -> float:
     """Each client writes one key at a time, which takes a round trip to a server and one from there to the others."""
     load = trial.workload
-    if not load.preloaded:
+    if not load.preload:
         return 0.0
     return load.keys / load.clients * (LIVE_WRITE_S + 2 * usual_round_trip(trial.network) / 1e9)
 
 
 def announcement(trials: Sequence[Trial], entry: str = ENTRY) -> str:
     """A sentence if the largest preload of these trials takes long; else empty."""
-    preloaded = [trial for trial in trials if trial.workload.preloaded]
+    preloaded = [trial for trial in trials if trial.workload.preload]
     if not preloaded:
         return ""
     trial = max(preloaded, key=lambda each: (each.workload.keys, live_preload_s(each)))
@@ -68,4 +67,4 @@ def announcement(trials: Sequence[Trial], entry: str = ENTRY) -> str:
 
 
 def _is_long(trial: Trial) -> bool:
-    return trial.workload.preloaded and trial.workload.keys > SAMPLE
+    return trial.workload.preload and trial.workload.keys > SAMPLE

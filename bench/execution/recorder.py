@@ -55,7 +55,7 @@ class Recorder:
             code_version=result.provenance.get("code_version", self.code_version),
             sitting=self.sitting,
             finished=time.time(),
-            result=msgspec.structs.replace(result, provenance=families.paths(result.protocol), files=msgspec.UNSET),
+            result=msgspec.structs.replace(result, provenance=families.paths(result.protocol), files=None),
             derived={} if self.derive is None else self.derive(result),
             attempt=job.attempt,
         )

@@ -45,7 +45,7 @@ def catch_up(trial: Trial, record: RunRecord, load_end: int) -> dict[str, float]
     """The longest time to catch up and whether it is a lower bound; empty if no server had to during the load."""
     if not record.positions:
         return {}
-    slack = LAG + 2 * long_delay(trial.network) + trial.distance
+    slack = LAG + 2 * long_delay(trial.network) + trial.host_round_trip
     log, found = _Log(record.positions), []
     for each in returns(record, load_end):
         if (at := log.caught_up(each, slack)) is not None:

@@ -97,7 +97,7 @@ class Overload:
 
     def __init__(self, trial: Trial, record: RunRecord, until: int | None = None) -> None:
         self._end = end = (record.load_end or trial.duration) if until is None else until
-        self._history = without_preload(record.history) if trial.workload.preloaded else record.history
+        self._history = without_preload(record.history) if trial.workload.preload else record.history
         self.backlog, self.series = Backlog(self._history, end), series_of(trial, record.faults, end)
         self._chance, self._last_quarter = CHANCE[trial.workload.arrival], end - end // 4
         # These two are known only of the whole load.

@@ -353,7 +353,7 @@ class Requests:
 
 def from_the_load(trial: Trial, record: RunRecord) -> RunRecord:
     """The record as metrics see it: without the writes of preloading."""
-    return replace(record, history=without_preload(record.history)) if trial.workload.preloaded else record
+    return replace(record, history=without_preload(record.history)) if trial.workload.preload else record
 
 
 def requests_of(trial: Trial, record: RunRecord) -> Requests:

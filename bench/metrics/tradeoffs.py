@@ -30,7 +30,7 @@ def measure(trial: Trial, record: RunRecord, family: Family, requests: Requests)
     """The metrics that apply to this trial, over its load after the warm-up."""
     start, end = requests.start, requests.end
     found: dict[str, float] = {}
-    if record.leaders and trial.existing is None:  # the faults of a user's own servers are unknown
+    if record.leaders and trial.connect is None:  # the faults of a user's own servers are unknown
         found["needless_elections"] = needless_elections(record, trial.nodes, start, end, quorum(trial, family))
     if not trial.workload.closed:  # a closed loop stops asking when it is not served
         down = [(since, until) for since, until, _ in _downtimes(record, end)]
@@ -144,7 +144,7 @@ def _keys_written(trial: Trial, record: RunRecord) -> int:
     history, load = record.history, trial.workload
     last = max((each.at for each in record.marks if each.name == "streamed" and each.at <= trial.duration), default=0)
     written = set(history.key[writes_of(history) & (history.outcome == OK) & (history.completed <= last)].tolist())
-    return load.keys + sum(key >= load.keys for key in written) if load.preloaded else len(written)
+    return load.keys + sum(key >= load.keys for key in written) if load.preload else len(written)
 
 
 def _streams(marks: Sequence[Mark], keys: int) -> dict[str, float]:

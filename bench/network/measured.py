@@ -69,8 +69,6 @@ from itertools import combinations, permutations
 from pathlib import Path
 from statistics import fmean
 
-import msgspec
-
 from ..errors import UsageError, unknown_name
 from ..units import listed
 from .batches import totals_in
@@ -205,7 +203,7 @@ def _network(path: Path, regions: tuple[str, ...] | None, order: str) -> Network
             rtt=rtt,
             sigma=SIGMA,
             place=tuple(range(len(names))),
-            measured=logged if any(map(any, logged)) else msgspec.UNSET,
+            measured=logged if any(map(any, logged)) else None,
         )
     )
 

@@ -8,12 +8,6 @@ from ..errors import UsageError
 from .latency import Constant, Empirical, Latency, Lognormal, loss_of
 
 
-def _without_unset(struct: msgspec.Struct) -> str:
-    fields = msgspec.structs.asdict(struct)
-    shown = (f"{name}={value!r}" for name, value in fields.items() if value is not msgspec.UNSET)
-    return f"{type(struct).__name__}({', '.join(shown)})"
-
-
 class Regions(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     """A matrix of median round trips between regions, and where the nodes are.
 
@@ -24,27 +18,23 @@ class Regions(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=T
         sigma: sigma of the logarithm of the (lognormal) one-way delay around half the median; 0 is constant.
         place: region index of each node, server order first, then clients; wraps around.
         measured: ``measured[i][j]`` has the one-way delays from i to j that a log recorded, or that were fitted to
-            a table. They replace the lognormal ones, unless it is None. Other networks are encoded without it.
+            a table. They replace the lognormal ones, unless it is None.
     """
 
     names: tuple[str, ...]
     rtt: tuple[tuple[int, ...], ...]
     sigma: float = 0.0
     place: tuple[int, ...] = ()
-    measured: tuple[tuple[Empirical | None, ...], ...] | msgspec.UnsetType = msgspec.UNSET
-
-    def __repr__(self) -> str:
-        """As msgspec has it, without ``measured`` if it is unset."""
-        return _without_unset(self)
+    measured: tuple[tuple[Empirical | None, ...], ...] | None = None
 
     def logged(self) -> list[Empirical]:
         """The measured delays of all directed links that have some."""
-        rows = () if self.measured is msgspec.UNSET else self.measured
+        rows = () if self.measured is None else self.measured
         return [each for row in rows for each in row if each is not None]
 
     def without_loss(self) -> Regions:
         """The same delays, without the losses that were measured with them."""
-        if self.measured is msgspec.UNSET:
+        if self.measured is None:
             return self
         rows = tuple(tuple(each and Empirical(each.samples, 0.0, each.trace) for each in row) for row in self.measured)
         return msgspec.structs.replace(self, measured=rows)
@@ -64,7 +54,7 @@ class Network(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=T
         by_message: (type of message, delay on top of the link's) for messages of these types (sim): what storing takes
             beside sending, where a model counts both as one.
         reliable: whether each link behaves as a TCP connection: it keeps the order, delays a lost message instead of
-            dropping it, and duplicates none. Unset means no, unless a sweep puts the protocol beside a real server.
+            dropping it, and duplicates none. None means no, unless a sweep puts the protocol beside a real server.
     """
 
     latency: Latency = Constant(0)
@@ -75,11 +65,7 @@ class Network(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=T
     regions: Regions | None = None
     client_latency: Latency | None = None
     by_message: tuple[tuple[str, Latency], ...] = ()
-    reliable: bool | msgspec.UnsetType = msgspec.UNSET
-
-    def __repr__(self) -> str:
-        """As msgspec has it, without ``reliable`` if it is unset."""
-        return _without_unset(self)
+    reliable: bool | None = None
 
     def validate(self) -> None:
         """Raise :class:`UsageError` if a probability or the bandwidth is out of range."""
@@ -108,7 +94,7 @@ def latency_between(network: Network, source: int, target: int, to_client: bool)
     if regions is not None and regions.place:
         here = regions.place[source % len(regions.place)]
         there = regions.place[target % len(regions.place)]
-        if regions.measured is not msgspec.UNSET and (measured := regions.measured[here][there]) is not None:
+        if regions.measured is not None and (measured := regions.measured[here][there]) is not None:
             return measured
         one_way = regions.rtt[here][there] // 2
         return Lognormal(one_way, regions.sigma) if regions.sigma else Constant(one_way)

@@ -10,7 +10,6 @@ from dataclasses import dataclass
 from functools import cached_property
 
 import numpy as np
-from msgspec import UNSET
 from msgspec.structs import replace
 from numpy.typing import NDArray
 
@@ -104,7 +103,7 @@ def from_worst(network: Network, warmup: int, duration: int) -> Network:
     for name in ("latency", "client_latency"):
         if isinstance(link := getattr(network, name), Empirical):
             network = replace(network, **{name: moved(link, _worst_of([link], window))})
-    if regions is None or regions.measured is UNSET:
+    if regions is None or regions.measured is None:
         return network
     log = _worst_of([*regions.logged()], window)
     rows = tuple(tuple(each and moved(each, log) for each in row) for row in regions.measured)

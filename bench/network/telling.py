@@ -7,8 +7,6 @@ from collections.abc import Iterator, Sequence
 from functools import lru_cache
 from random import Random
 
-from msgspec import UNSET
-
 from ..units import plural, rounded_duration
 from .latency import Empirical, Latency, Trace, sampler
 from .presets import NETWORKS
@@ -93,7 +91,7 @@ def _logged(regions: Regions) -> str:
 
 def _outages(regions: Regions) -> str:
     """How the links of a log are replayed, and their first outage; empty if they are not."""
-    rows = () if regions.measured is UNSET else regions.measured
+    rows = () if regions.measured is None else regions.measured
     traces = {
         (one, other): link.trace
         for one, row in zip(regions.names, rows, strict=False)

@@ -96,7 +96,7 @@ class EvidenceStore:
 
     def add(self, key: str, result: Result) -> Result:
         """Store the files that came with a result if there is room; the result then says where its history is."""
-        if result.files is msgspec.UNSET or not self._limit:
+        if result.files is None or not self._limit:
             return result
         size = sum(map(len, result.files.values()))
         if self._used + size > self._limit and not self._full:

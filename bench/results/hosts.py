@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from ..trial import ALONE_UP_TO, NODES_PER_ACTOR, MachineBias, Result
+from ..trial import MachineBias, Result
+from ..trial.spec import ALONE_UP_TO, NODES_PER_ACTOR
 
 DRIVER = "the driver's host"
 
@@ -18,7 +19,7 @@ def hosts_of(result: Result) -> tuple[MachineBias, ...]:
             for host in sorted(set(members.values()))
         )
     # Versions that stored only a coarse timeline stored no hosts either, so their servers may have run anywhere.
-    if result.runtime == "sim" or result.timeline is None or result.timeline.coarse or result.spec.existing is not None:
+    if result.runtime == "sim" or result.timeline is None or result.timeline.coarse or result.spec.connect is not None:
         return ()
     return (MachineBias(name=DRIVER, nodes=("g1", *(f"n{at + 1}" for at in range(result.nodes)))),)
 

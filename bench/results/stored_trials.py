@@ -14,7 +14,8 @@ from msgspec.structs import replace
 
 from ..files.stored import upgraded
 from ..files.text import json_text
-from ..trial import SCHEMA_VERSION, Result, Trial
+from ..trial import Result, Trial
+from ..trial.result import SCHEMA_VERSION
 from .stored_outages import with_outage_ranges
 
 _EARLIER = b'"time_series"'

@@ -85,7 +85,7 @@ def _value(name: str, value: Any) -> Any:
         return "closed loop"
     if name == "reliable":
         return bool(value)
-    if value is None or value is msgspec.UNSET or value == ():
+    if value is None or value == ():
         return "none"
     if name in TIMES:
         return exact_duration(value)

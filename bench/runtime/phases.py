@@ -159,7 +159,7 @@ def last_rest(trial: Trial, lingers_s: float) -> int:
 
     The time is longer on a slow or lossy network, so that a late message is not mistaken for a lost one.
     """
-    hops = HOPS * (long_delay(trial.network) + trial.distance // 2) + repair_time(trial)
+    hops = HOPS * (long_delay(trial.network) + trial.host_round_trip // 2) + repair_time(trial)
     return QUIET + max(QUIET, hops) + round(lingers_s * 1e9)
 
 

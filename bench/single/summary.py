@@ -248,14 +248,14 @@ def _rows(result: Result) -> Iterable[tuple[str, str]]:
     """(label, text) of every line between the title and the checks."""
     if settings := brought(result.protocol, result.mutant, result.spec.params):
         yield "mutant sets", f"{param_options(settings)} (to compare, give the real protocol the same)"
-    if result.spec.existing is not None:
-        yield from result.spec.existing.rows()
-    if result.spec.distance:
-        yield "round trip", round_trips(result.spec.distance, [result.spec])
+    if result.spec.connect is not None:
+        yield from result.spec.connect.rows()
+    if result.spec.host_round_trip:
+        yield "round trip", round_trips(result.spec.host_round_trip, [result.spec])
         for note in notes(result.spec, subject_of(result.protocol, result.mutant).family):
             yield "", note
     yield from (("placement", each) for each in sharing.cautions([("", [result])]))
-    if result.spec.workload.preloaded:
+    if result.spec.workload.preload:
         yield "preloaded", f"{plural(result.spec.workload.keys, 'key')} before the load; these writes are not measured"
     counts = result.operations
     yield "operations", f"{number(counts.ok)} ok, {number(counts.fail)} fail, {number(counts.info)} info"
@@ -461,7 +461,7 @@ def verdict_line(result: Result) -> Text:
             return Text.assemble(word, f": {_overloaded(result)}")
         if only_liveness and result.utilization.keys() & {LINK, WORK}:
             return Text.assemble(word, ": the system was overloaded when all clients sent at once; try fewer --clients")
-        if undecided == "liveness" and result.spec.existing is not None:
+        if undecided == "liveness" and result.spec.connect is not None:
             return Text.assemble(
                 word, ": the server had not recovered after the load; a longer --liveness waits for it"
             )

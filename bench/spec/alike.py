@@ -78,7 +78,7 @@ def _with_links_of_servers(trial: Trial, subjects: Sequence[Subject]) -> Trial:
     """The trial with reliable links, if real servers meet protocols, all use TCP, and the user has not decided."""
     systems = [each.system for each in subjects if each.system is not None]
     models = [each.family for each in subjects if not each.real]
-    if not (systems and models) or isinstance(trial.network.reliable, bool):
+    if not (systems and models) or trial.network.reliable is not None:
         return trial
     if any(each.datagrams for each in models) or any(each.capabilities.datagrams for each in systems):
         return trial

@@ -57,8 +57,8 @@ def command_of(trial: Trial, typed: TrialOptions | None = None, address: str | N
             return shlex.join(("bench", "run", protocol, *drawn, *given))
     named = () if subject_of(trial.protocol).takes_bin else (protocol,)
     # Never with --allow-remote, which is for the user to say each time.
-    server = () if trial.existing is None else ("--connect", trial.existing.url)
-    if address is None and trial.distance:  # A stored trial does not name its cluster, but this one needs it.
+    server = () if trial.connect is None else ("--connect", trial.connect.url)
+    if address is None and trial.host_round_trip:  # A stored trial does not name its cluster, but this one needs it.
         address = "auto"
     cluster = ("--address", address) if address is not None and trial.runtime == "ray" else ()
     return shlex.join(("bench", "run", *named, *server, *options_of(trial, typed).words(), *cluster))
@@ -76,7 +76,7 @@ def options_of(trial: Trial, typed: TrialOptions | None = None) -> TrialOptions:
             if name in ALWAYS or value != attrgetter(each.into)(usual):
                 values[name] = value
     values |= _load(trial, usual) | _network(trial, typed or TrialOptions()) | _faults(trial) | _parameters(trial)
-    if trial.existing is not None:
+    if trial.connect is not None:
         values["nodes"] = None
     if not trial.derives_liveness:
         values["liveness"] = trial.liveness
@@ -89,16 +89,16 @@ def _load(trial: Trial, usual: Trial) -> dict[str, Any]:
     workload = trial.workload
     values: dict[str, Any] = {
         "rate": workload.rate,
-        "conflict_share": workload.conflicts,
+        "conflict_share": workload.conflict_share,
         "key_draw": YCSB if workload.draws_as_ycsb else None,
-        "insert_share": workload.inserts or None,
-        "preload": workload.preloaded or None,
+        "insert_share": workload.insert_share or None,
+        "preload": workload.preload or None,
     }
     if workload.rate is None:
         values["arrival"] = None
-        if trial.existing is not None or usual.workload.rate is not None:  # those have an open loop by default
+        if trial.connect is not None or usual.workload.rate is not None:  # those have an open loop by default
             values["threads"] = workload.threads
-    if workload.conflicts is not None:
+    if workload.conflict_share is not None:
         values["keys"] = None
     if workload.distribution not in SKEWED:
         values["skew"] = None

@@ -18,8 +18,9 @@ from ..errors import UsageError
 from ..faults.placeholders import FAULT
 from ..faults.spec import length_of
 from ..subject import Subject, subject_of
-from ..trial import Trial, check_nodes
+from ..trial import Trial
 from ..trial.params import build_configs, read_params, seed_names
+from ..trial.spec import check_nodes
 from ..units import NS_PER, nanoseconds, seconds
 from .building import programs
 from .building.faults import repetitions

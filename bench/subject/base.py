@@ -172,7 +172,7 @@ class Subject(ABC):
 
     def starts_servers(self, trial: Trial) -> bool:
         """Whether the trial starts real servers."""
-        return self.real and trial.existing is None
+        return self.real and trial.connect is None
 
     def binaries(self, trial: Trial) -> Sequence[str]:
         """The files that the trial's real servers run. Their hashes are part of the trial's identity."""

@@ -116,7 +116,7 @@ class RealSystem(Subject):
             return Ran(trial, self._load(trial, self.system, settings, means))
         with means.reserving(trial, self.demand(trial)) as (session, trial, cpus):
             settings = self.prepare(trial).server_config  # its timeouts follow from the round trip to the hosts
-            machines = machines_of(session.pool, trial.distance)
+            machines = machines_of(session.pool, trial.host_round_trip)
             if machines is not None and machines.far:
                 trial = on_several_machines(trial, self.system, settings)
             return Ran(trial, self._load(trial, self.system, settings, means, machines), cpus)

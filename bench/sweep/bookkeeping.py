@@ -214,7 +214,7 @@ class Bookkeeping:
 
     def _note_round_trip(self, rows: Sequence[Row]) -> None:
         """Add a note on the round trip between these trials' hosts, if it is over 10% above the last one noted."""
-        distance = max((row.result.spec.distance for row in rows), default=0)
+        distance = max((row.result.spec.host_round_trip for row in rows), default=0)
         if distance > 1.1 * self._noted_round_trip:
             self._noted_round_trip = distance
             self._add_note(f"Round trip: {round_trips(distance, (cell.template for cell in self.cells))}.")

@@ -151,7 +151,7 @@ class Phases(Bookkeeping):
 
     def _announce_preload(self) -> None:
         """The first trial would otherwise be silent for as long as it preloads."""
-        simulated = [cell.trial("sim", 1) for cell in self.cells if self.seeds and cell.template.workload.preloaded]
+        simulated = [cell.trial("sim", 1) for cell in self.cells if self.seeds and cell.template.workload.preload]
         live = [cell.trial("ray", 1) for cell in self.cells if self.live and cell.lives]
         for text in filter(None, (announcement(simulated, self.entry), announcement(live))):
             print(text, flush=True)

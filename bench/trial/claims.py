@@ -40,8 +40,8 @@ def promised(trial: Trial, family: Family, happened: Happened | None = None) -> 
     Raises:
         UsageError: the trial's parameters cannot be.
     """
-    if trial.existing is not None:
-        return models_of(trial.workload, family, trial.existing.promises)
+    if trial.connect is not None:
+        return models_of(trial.workload, family, trial.connect.promises)
     weaker = _weakened(trial, family) if happened is None or LOST_DISK in happened else {}
     models = tuple(weaker.get(model, model) for model in _models(trial, family))
     if (promise := _in_run(trial, family, happened)) is not None:
@@ -102,7 +102,7 @@ def _loses_a_disk(trial: Trial) -> bool:
 
 def reads(trial: Trial, family: Family) -> Reads:
     """What a read of the trial says about the writes before it."""
-    if trial.existing is not None and trial.existing.stale_reads:
+    if trial.connect is not None and trial.connect.stale_reads:
         return "any"
     if family.reads is None:
         return "current" if trial.nodes == 1 else "any"
@@ -165,8 +165,8 @@ def allowed_because(trial: Trial, family: Family, harm: Mapping[str, Harm], happ
     """Why this harm breaks no promise, as a clause that names the setting if there is one; empty without harm."""
     if not (names := done(harm)):
         return ""
-    if trial.existing is not None:
-        return trial.existing.reason
+    if trial.connect is not None:
+        return trial.connect.reason
     own = allowed(trial, family, happened)
     models = ", ".join(promised(trial, family, happened))
     otherwise = f"{trial.protocol} promises {f'only {models}' if models else 'nothing'} with these parameters"

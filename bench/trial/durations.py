@@ -20,9 +20,10 @@ import msgspec
 from protocols.family import Family
 
 from ..network.telling import usual_round_trip
-from . import LIVENESS, Trial
+from . import Trial
 from .mutation import brought
 from .params import CLIENT, build_configs, largest
+from .spec import LIVENESS
 
 Meaning = Literal["operation", "answer", "retries", "session", "work", "expiry", "interval"]
 
@@ -124,4 +125,4 @@ def round_trip_s(trial: Trial) -> float:
 
     The injected latency comes on top of the real round trip between the hosts.
     """
-    return (usual_round_trip(trial.network) + trial.distance) / 1e9
+    return (usual_round_trip(trial.network) + trial.host_round_trip) / 1e9

@@ -17,7 +17,7 @@ OF_CLOCKS = (*STEPS, "clock-drift", "suspend")
 
 def happened_in(trial: Trial, record: RunRecord, family: Family) -> tuple[str, ...] | None:
     """The risks, sorted; None for a server that the user runs, and may have restarted or failed over unnoticed."""
-    if trial.existing is not None:
+    if trial.connect is not None:
         return None
     kinds = {fault.kind for fault in record.faults}
     killed = {node for fault in record.faults if fault.kind in RESTARTS for node in fault.targets}

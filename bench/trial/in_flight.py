@@ -10,8 +10,9 @@ from protocols.family import Family
 from .. import limits
 from ..faults.load import Rates, injected
 from ..workload.generator import MAX_OPEN, Part
-from . import LIVENESS, Trial
+from . import Trial
 from .durations import durations, round_trip_s
+from .spec import LIVENESS
 from .timing import ROUND_TRIPS, WAITS, timing_of, work_s
 
 QUEUE_S = 0.2

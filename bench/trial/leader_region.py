@@ -72,7 +72,7 @@ def place_leader(
         ask: gives a server a request of the operator.
         rest: lets the cluster run for so many ns.
     """
-    if not isinstance(trial.leader_region, str) or trial.network.regions is None:
+    if trial.leader_region is None or trial.network.regions is None:
         return
     wanted = _servers_by_region(trial)[trial.leader_region]
     pause = ROUND_TRIPS * max(map(max, trial.network.regions.rtt)) + MARGIN
@@ -89,7 +89,7 @@ def place_leader(
 
 def misplaced_leader(trial: Trial, leaders: Sequence[tuple[int, str]]) -> str | None:
     """Why the trial is void, if its load began without a leader in its region. ``leaders`` is the record's."""
-    if not isinstance(trial.leader_region, str):
+    if trial.leader_region is None:
         return None
     earlier = [server for at, server in leaders if at <= 0]
     if earlier and earlier[-1] in _servers_by_region(trial)[trial.leader_region]:
@@ -99,6 +99,6 @@ def misplaced_leader(trial: Trial, leaders: Sequence[tuple[int, str]]) -> str | 
 
 def leader_changes(trial: Trial, leaders: Sequence[tuple[int, str]]) -> int:
     """Elections won after the first, without those that moved the leader into its region."""
-    if isinstance(trial.leader_region, str):
+    if trial.leader_region is not None:
         return sum(at > 0 for at, _ in leaders)
     return max(0, len(leaders) - 1)

@@ -11,9 +11,10 @@ from protocols.family import Family
 
 from ..network.telling import usual_round_trip
 from ..units import exact_duration, nanoseconds, rounded_duration
-from . import LIVENESS, Trial
+from . import Trial
 from .durations import durations, round_trip_s
 from .params import own_names
+from .spec import LIVENESS
 from .timing import accepted, expiring, stretched, timing_of, too_short
 
 

@@ -166,7 +166,7 @@ def work_s(found: Sequence[Duration]) -> float:
 def _queue_s(trial: Trial, found: Sequence[Duration], trip_s: float) -> float:
     """Seconds until an operation is done if it comes last: all may share a worker, and those of one key take turns."""
     loops = trial.workload.clients * trial.workload.threads
-    on_one_key = max(loops / trial.workload.keys, loops * (trial.workload.conflicts or 0.0))
+    on_one_key = max(loops / trial.workload.keys, loops * (trial.workload.conflict_share or 0.0))
     return loops * work_s(found) + math.ceil(on_one_key) * ROUND_TRIPS * trip_s
 
 

@@ -176,7 +176,7 @@ class Load:
         self._arrivals = Random(f"{seed}/load/arrivals")
         self._rng = Random(f"{seed}/load/operations{other}")
         self._probes = 0
-        keys, conflicts = Random(f"{seed}/load/keys{other}"), workload.conflicts
+        keys, conflicts = Random(f"{seed}/load/keys{other}"), workload.conflict_share
         self._draw_key = key_chooser(workload, keys)
         self._key_of_client = None if conflicts is None else conflict_chooser(workload, conflicts, keys)
         self._names = [f"k{index}" for index in range(workload.keys)]

@@ -49,7 +49,7 @@ def kind_of(workload: Workload, family: Family) -> Kind:
     kind = kind_named(name)
     if name == REGISTER:
         return kind
-    if workload.conflicts is not None:
+    if workload.conflict_share is not None:
         raise UsageError(f"conflict_share applies only to workloads of registers, and this one is of kind {name}")
     if name not in family.kinds:
         if name == family.kind:
@@ -112,7 +112,7 @@ def served(kind: Kind, family: Family) -> tuple[str, ...]:
 
 def check_preload(workload: Workload, family: Family) -> None:
     """Raise :class:`UsageError` if the keys are to be preloaded, and this protocol's clients cannot write them."""
-    if not workload.preloaded:
+    if not workload.preload:
         return
     kind = kind_of(workload, family)
     if not kind.preloads:

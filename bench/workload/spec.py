@@ -85,10 +85,10 @@ class Workload(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
         value_bytes: size of a value, at least 8; every written value is unique in its trial.
         script: operations at their times, in order of time; the mix is then only that of the liveness phase.
         conflict_share: of registers: this share of requests goes to ``k0``, and the other keys are divided among the
-            clients. :func:`.shares.with_conflicts` sets it and ``keys``. Other workloads are encoded without it.
+            clients. :func:`.shares.with_conflicts` sets it and ``keys``.
         preload: every key is written once before the load. These writes are checked, but not measured.
-        key_draw: ``ycsb`` draws ``zipfian`` and ``latest`` as YCSB does. Unset, they follow a plain Zipf law.
-            If a workload file only implied it, a copy with another ``skew`` or without skewed keys has it unset.
+        key_draw: ``ycsb`` draws ``zipfian`` and ``latest`` as YCSB does. With None, they follow a plain Zipf law.
+            If a workload file only implied it, a copy with another ``skew`` or without skewed keys has None.
         insert_share: with that draw, this share of the writes are inserts, which take the keys in turn.
     """
 
@@ -104,26 +104,16 @@ class Workload(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
     kind: str = ""
     functions: tuple[tuple[str, float], ...] = ()
     script: tuple[Call, ...] = ()
-    conflict_share: float | msgspec.UnsetType = msgspec.UNSET
-    preload: bool | msgspec.UnsetType = msgspec.UNSET
-    key_draw: str | msgspec.UnsetType = msgspec.UNSET
-    insert_share: float | msgspec.UnsetType = msgspec.UNSET
+    conflict_share: float | None = None
+    preload: bool = False
+    key_draw: str | None = None
+    insert_share: float = 0.0
 
     def __post_init__(self) -> None:
         """A draw that a file only implied gives way to a skew or a distribution with which YCSB cannot draw."""
         if self.key_draw is Implied.YCSB and (self.skew != YCSB_SKEW or self.distribution not in SKEWED):
-            for name in ("key_draw", "insert_share"):
-                msgspec.structs.force_setattr(self, name, msgspec.UNSET)
-
-    def __repr__(self) -> str:
-        """As msgspec has it, without ``kind``, ``functions`` and the optional fields if they are unset."""
-        fields = {name: value for name in self.__struct_fields__ if (value := getattr(self, name)) is not msgspec.UNSET}
-        for name in ("kind", "functions"):
-            if not fields[name]:
-                del fields[name]
-        if not self.preloaded:
-            fields.pop("preload", None)
-        return f"Workload({', '.join(f'{name}={value!r}' for name, value in fields.items())})"
+            msgspec.structs.force_setattr(self, "key_draw", None)
+            msgspec.structs.force_setattr(self, "insert_share", 0.0)
 
     @property
     def closed(self) -> bool:
@@ -131,24 +121,9 @@ class Workload(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
         return self.rate is None and not self.script
 
     @property
-    def conflicts(self) -> float | None:
-        """:attr:`conflict_share`, or None if the keys follow ``distribution``."""
-        return None if self.conflict_share is msgspec.UNSET else self.conflict_share
-
-    @property
-    def preloaded(self) -> bool:
-        """Whether :attr:`preload` is set and true."""
-        return self.preload is True
-
-    @property
     def draws_as_ycsb(self) -> bool:
         """Whether :attr:`key_draw` is YCSB's."""
         return self.key_draw == YCSB
-
-    @property
-    def inserts(self) -> float:
-        """:attr:`insert_share`, or 0 if it is unset."""
-        return 0.0 if self.insert_share is msgspec.UNSET else self.insert_share
 
     def validate(self) -> None:
         """Raise :class:`UsageError` naming the first field that is out of range."""
@@ -186,9 +161,9 @@ class Workload(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
         self._validate_script()
 
     def _check_conflicts(self) -> None:
-        if self.conflicts is None:
+        if self.conflict_share is None:
             return
-        check_share("conflict_share", self.conflicts)
+        check_share("conflict_share", self.conflict_share)
         if self.distribution != "uniform":
             raise UsageError(f"conflict_share chooses the keys, so they cannot also be {self.distribution}")
         if self.keys <= self.clients and not self.script:
@@ -199,10 +174,10 @@ class Workload(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
 
     def _check_draw(self) -> None:
         self.__post_init__()  # older releases of msgspec do not call it in structs.replace
-        if self.key_draw is not msgspec.UNSET and self.key_draw not in KEY_DRAWS:
+        if self.key_draw is not None and self.key_draw not in KEY_DRAWS:
             raise unknown_name("draw of keys", self.key_draw, KEY_DRAWS)
-        check_share("insert_share", self.inserts)
-        if self.inserts and not self.draws_as_ycsb:
+        check_share("insert_share", self.insert_share)
+        if self.insert_share and not self.draws_as_ycsb:
             raise UsageError("insert_share applies only to YCSB's draw of keys: give --key-draw ycsb too")
         if self.draws_as_ycsb and self.distribution not in SKEWED:
             raise UsageError(
@@ -223,7 +198,7 @@ class Workload(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
         if self.closed:
             parts = f"{threads:,} threads with a value of {self.value_bytes:,} bytes each"
             limits.DATA_BYTES.check_total(threads * self.value_bytes, parts)
-        if self.preloaded:
+        if self.preload:
             parts = f"{self.keys:,} preloaded keys with a value of {self.value_bytes:,} bytes each"
             limits.DATA_BYTES.check_total(self.keys * self.value_bytes, parts)
         limits.OPERATIONS.check_total(len(self.script), "the script")

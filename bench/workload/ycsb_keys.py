@@ -23,7 +23,7 @@ WORD = 1 << 64
 
 def ycsb_chooser(workload: Workload, rng: Random) -> Callable[[int], int]:
     """From the code of a function to the index of a key."""
-    keys, inserts, random = workload.keys, workload.inserts, rng.random
+    keys, inserts, random = workload.keys, workload.insert_share, rng.random
     newest = keys - 1
     scrambled = workload.distribution == "zipfian"
     ranks = RANKS if scrambled else max(1, keys - 1)

@@ -83,7 +83,7 @@ def test_rafts_median_is_that_of_injected_latency(distant: Hosts, tmp_path: Path
     assert len({worker["machine"] for worker in record.workers}) == 3
     injected, _ = run_trial(make_trial("raft", latency="50ms", **options))
     print(f"p50: {real.latency_s.p50} s real, {injected.latency_s.p50} s injected")
-    assert real.spec.distance == pytest.approx(100 * MS, rel=0.11)
+    assert real.spec.host_round_trip == pytest.approx(100 * MS, rel=0.11)
     assert real.latency_s.p50 == pytest.approx(injected.latency_s.p50, rel=0.1)
 
 

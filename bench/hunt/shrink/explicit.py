@@ -140,5 +140,5 @@ def explicit(trial: Trial, record: RunRecord) -> tuple[Trial, Trial]:
     end = min(trial.duration, record.load_end or trial.duration)
     faults = with_faults(trial, explicit_faults(record.faults, end, live=trial.runtime == "ray"))
     kind = kind_of(trial.workload, subject_of(trial.protocol).family)
-    history = record.history.take(record.history.intended >= 0) if trial.workload.preloaded else record.history
+    history = record.history.take(record.history.intended >= 0) if trial.workload.preload else record.history
     return faults, with_calls(faults, calls_of(history, end, kind))

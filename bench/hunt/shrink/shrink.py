@@ -81,7 +81,7 @@ def exported(trial: Trial, result: Result, history: History | None) -> Trial:
         raise UsageError("the operations of a live run are in its history, which was not kept")
     record = RunRecord(history=history, faults=list(result.faults), load_end=round(result.duration_s * 1e9))
     _, both = explicit(trial, record)
-    unplaced = msgspec.structs.replace(both, actor_nodes=0, generators=0, machine_per_server=msgspec.UNSET)
+    unplaced = msgspec.structs.replace(both, actor_nodes=0, generators=0, machine_per_server=False)
     return msgspec.structs.replace(unplaced, runtime="sim", link="tcp", restart="supervisor")
 
 

@@ -137,7 +137,7 @@ def _schedule(trials: Sequence[Trial]) -> list[str]:
 
 def _common(trials: Sequence[Trial]) -> list[str]:
     """The servers, the network and the parameters, as far as all trials had the same."""
-    if not trials or any(each.existing is not None for each in trials):
+    if not trials or any(each.connect is not None for each in trials):
         return []
     nodes, networks = {each.nodes for each in trials}, [network_parts(each) for each in trials]
     parts = [plural(nodes.pop(), "server")] if len(nodes) == 1 else []

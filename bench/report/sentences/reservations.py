@@ -71,7 +71,7 @@ class _Led:
 
     @property
     def chosen(self) -> bool:
-        return isinstance(self.group.trials[0].spec.leader_region, str)
+        return self.group.trials[0].spec.leader_region is not None
 
     def exceeds(self, other: _Led) -> bool:
         """By half of the trials, which moves a median even if it was chance, or by three standard errors."""

@@ -10,7 +10,6 @@ from protocols.family import Family
 
 from ...errors import UsageError
 from ...faults.repeats import format_faults
-from ...faults.tour import Tour
 from ...faults.values import format_latency
 from ...network.latency import Empirical, Latency
 from ...network.placement import placement
@@ -65,9 +64,9 @@ def operations_text(trial: Trial) -> str:
     skew = f" ({load.skew:g})" if load.distribution in ("zipfian", "latest") else ""
     distribution = f"YCSB's {load.distribution}" if load.draws_as_ycsb else f"{load.distribution}{skew}"
     keys = f"{load.keys} key{'s' if load.keys != 1 else ''}, {distribution}"
-    if load.conflicts is not None:
-        keys = f"{load.conflicts * 100:g}% on one key, and the rest on each client's own keys"
-    keys += ", preloaded" * load.preloaded
+    if load.conflict_share is not None:
+        keys = f"{load.conflict_share * 100:g}% on one key, and the rest on each client's own keys"
+    keys += ", preloaded" * load.preload
     if (family := family_of(trial)) is None:
         return f"{mix}; {keys}" if mix else keys
     of = kind_of(load, family).name
@@ -114,7 +113,7 @@ def network_parts(trial: Trial) -> list[str]:
     network, plain = trial.network, Network()
     if network.regions is not None:
         parts = [f"regions {', '.join(network.regions.names)}"]
-        parts += [f"the leader starts in {trial.leader_region}"] * isinstance(trial.leader_region, str)
+        parts += [f"the leader starts in {trial.leader_region}"] * (trial.leader_region is not None)
     elif network.latency == plain.latency:
         parts = ["no injected delay"]
     else:
@@ -152,7 +151,7 @@ def _for_cells(cells: Iterable[str]) -> str:
 
 def faults_text(trial: Trial) -> str:
     """The scheduled and the random faults, or ``none``."""
-    if isinstance(trial.tour, Tour):
+    if trial.tour is not None:
         return "the tour of --torture"
     texts = format_faults(trial.faults, trial.duration)
     told = [*texts[:FAULTS_SHOWN], *[f"{len(texts) - FAULTS_SHOWN} more"] * (len(texts) > FAULTS_SHOWN)]
@@ -209,8 +208,8 @@ def setup(result: SweepResult) -> list[tuple[str, str]]:
             found = {row.result.server_links for row in result.rows} - {""} or found
         if len(found) == 1:
             listed.append((name, found.pop()))
-    if specs[0].existing is not None and all(spec.existing == specs[0].existing for spec in specs):
-        listed += specs[0].existing.rows()
+    if specs[0].connect is not None and all(spec.connect == specs[0].connect for spec in specs):
+        listed += specs[0].connect.rows()
     listed += [("read", line) for line in result.description.read]
     points = result.description.points
     if len(points) > 1:

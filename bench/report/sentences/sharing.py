@@ -27,7 +27,7 @@ def cautions(cells: Cells) -> list[str]:
 
 def shared_cores(trial: Result) -> bool:
     """Whether a live trial had more nodes or processes than CPUs."""
-    if trial.runtime != "ray" or trial.spec.existing is not None:
+    if trial.runtime != "ray" or trial.spec.connect is not None:
         return False
     short = trial.cpus is not None and trial.cpus.available < trial.cpus.processes
     return short or nodes_per_process(trial) > 1 or any(0 < host.cores < len(host.nodes) for host in hosts_of(trial))

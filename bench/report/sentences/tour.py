@@ -7,7 +7,7 @@ from collections import Counter
 from collections.abc import Iterable, Sequence
 
 from ...faults.spec import FaultRecord
-from ...faults.tour import RESTARTING, Step, Tour
+from ...faults.tour import RESTARTING, Step
 from ...subject import subject_of
 from ...trial import Result
 from ...units import listed, plural
@@ -18,7 +18,7 @@ RESTARTS = ("crash", "rolling-restart")
 
 def is_tour(result: Result) -> bool:
     """Whether it is a trial of ``--torture`` on a real server."""
-    return isinstance(result.spec.tour, Tour)
+    return result.spec.tour is not None
 
 
 def _hit(fault: FaultRecord) -> bool:
@@ -44,7 +44,7 @@ def untried(results: Iterable[Result]) -> dict[str, str]:
     tried = set()
     for result in results:
         found |= result.untried
-        if isinstance(tour := result.spec.tour, Tour):
+        if (tour := result.spec.tour) is not None:
             hit = {fault.detail for fault in result.faults if _hit(fault)}
             tried |= {step.name for step in tour.steps if hit.issuperset(step.faults)}
             found |= {step.name: _why_missed(step, result) for step in tour.steps}

@@ -67,7 +67,7 @@ def at_the_servers(trial: Trial, history: History) -> list[Operation]:
     def longest_delay(client: int) -> int:
         latency = latency_between(trial.network, trial.nodes + client, client % trial.nodes, True)
         draw = sampler(latency, Random(0))
-        return max(draw() for _ in range(DRAWS)) + trial.distance // 2
+        return max(draw() for _ in range(DRAWS)) + trial.host_round_trip // 2
 
     moved = []
     for client, each in zip(history.client.tolist(), operations_of(history), strict=True):

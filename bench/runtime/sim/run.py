@@ -133,7 +133,7 @@ class Simulation:
         for machine in list(world.machines.values()):
             world.boot(machine)
         self._wait_for_leader()
-        if trial.workload.preloaded:
+        if trial.workload.preload:
             self._write_every_key()
         self.started = self.injector.origin = start = world.now
         world.replays.begin(start, trial.duration)

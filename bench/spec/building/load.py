@@ -103,16 +103,16 @@ def _check_served(workload: Workload, family: Family) -> None:
 
 def _keys(options: TrialOptions) -> dict[str, Any]:
     """The fields that say how keys are chosen and filled, where they are not just the value of an option."""
-    plain, fields = Workload(), dict[str, Any]()
+    fields: dict[str, Any] = {}
     if options.workload == "ycsb-d":
         fields["distribution"] = "latest"
     if options.zipf is not None:
         fields |= {"distribution": "zipfian", "skew": options.zipf}
     # An option that is given at its default must leave the same trial as none.
     if options.preload is not None:
-        fields["preload"] = options.preload or plain.preload
+        fields["preload"] = options.preload
     if options.key_draw is not None:
-        fields["key_draw"] = plain.key_draw if options.key_draw == PLAIN else options.key_draw
+        fields["key_draw"] = None if options.key_draw == PLAIN else options.key_draw
     if options.insert_share is not None:
-        fields["insert_share"] = options.insert_share or plain.insert_share
+        fields["insert_share"] = options.insert_share
     return fields

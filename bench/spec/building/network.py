@@ -78,7 +78,7 @@ def with_regions(trial: Trial, options: TrialOptions) -> Trial:
             )
         return [region_named(each, regions.names, f"region in {flag(option)}") for each in places.names]
 
-    if regions is not None and isinstance(trial.leader_region, str):
+    if regions is not None and trial.leader_region is not None:
         trial = replace(trial, leader_region=region_named(trial.leader_region, regions.names, "leader_region"))
     servers, clients = named("server_regions", options.server_regions), named("client_regions", options.client_regions)
     if not servers and not clients:

@@ -11,8 +11,8 @@ from ...errors import UsageError
 from ...faults.tour import Tour
 from ...network.latency import Constant, Uniform
 from ...subject import Subject
-from ...trial import check_nodes
 from ...trial.params import build_configs, read_params
+from ...trial.spec import check_nodes
 from ...units import NS_PER, exact_duration
 from ...workload.loads import REGISTER
 from ..trial_options import TrialOptions

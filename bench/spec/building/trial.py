@@ -14,12 +14,13 @@ from ...network.stretches import WORST, from_worst
 from ...network.telling import shortest_round_trip
 from ...runtime.calibration import kept
 from ...subject import Subject
-from ...trial import ServiceTimes, Trial, check_duration, check_nodes
+from ...trial import ServiceTimes, Trial
 from ...trial.clockbound import sparing_clocks
 from ...trial.durations import durations
 from ...trial.leader_region import check_leader_region
 from ...trial.mutation import find_mutant
 from ...trial.params import build_configs, read_params
+from ...trial.spec import check_duration, check_nodes
 from ...trial.torture import torture
 from ...units import rounded_duration, seconds
 from ..trial_options import TrialOptions

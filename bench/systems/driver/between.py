@@ -273,7 +273,7 @@ def round_trip_s(trial: Trial) -> float:
     """What a message and its answer usually take on the slowest link, with the real round trip between hosts."""
     latencies = _latencies(trial, clients=False) + _latencies(trial, clients=True)
     draws = [sampler(latency, Random(0)) for latency in latencies]
-    return (2 * max(median(draw() for _ in range(DRAWS)) for draw in draws) + trial.distance) / 1e9
+    return (2 * max(median(draw() for _ in range(DRAWS)) for draw in draws) + trial.host_round_trip) / 1e9
 
 
 def latency_of(trial: Trial, layout: Layout, pair: Pair) -> Latency:

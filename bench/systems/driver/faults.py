@@ -80,7 +80,7 @@ class Injector:
         self._signals = asyncio.Lock()
         self._acting = 0
         self._dating = 0  # faults that wait for the answers to their signals
-        self._round_trip = 0 if run.machines is None else run.trial.distance
+        self._round_trip = 0 if run.machines is None else run.trial.host_round_trip
         self._leader_takes = self._terms_take = 0  # ns that these questions take on a cluster
 
     async def prepare(self) -> None:

@@ -53,7 +53,7 @@ class Generating:
             self._links = self.group.front = proxy(trial, alarm, self.group.layout)
         mine = range(part.first, part.first + part.clients)
         self._clients = {number: Connection(f"c{number + 1}", number, self) for number in mine}
-        await connect_all(self._clients.values(), together=proxied or bool(trial.distance))
+        await connect_all(self._clients.values(), together=proxied or bool(trial.host_round_trip))
         clients: Any = list(self._clients.values())
         self.generator = Generator(trial, family, alarm, clients, Connection.begin, part)  # type: ignore[arg-type]
 

@@ -31,7 +31,7 @@ UNASKED = -1
 
 def why_one(trial: Trial, system: Description[Any], between: Between) -> str:
     """Why only the driver's own process can drive this load; empty if others can."""
-    if trial.existing is not None:
+    if trial.connect is not None:
         return "with --connect, only the driver talks to the server"
     if not system.capabilities.generators:
         return f"the clients of {system.name} run in the driver only"

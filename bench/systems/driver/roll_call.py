@@ -82,7 +82,7 @@ class RollCall:
         """Learn what each member does without a fault."""
         run, trial = self._run, self._run.trial
         registers = kind_of(trial.workload, run.family).name == REGISTER and Read in run.system.requests
-        if registers and run.faults and trial.nodes > 1 and trial.existing is None and trial.liveness > 1:
+        if registers and run.faults and trial.nodes > 1 and trial.connect is None and trial.liveness > 1:
             await self._call(run.servers, self._before)
             # A first request has to connect, which may take longer than the timeout of a short trial.
             await self._call(self._at_most(Level.ERRS, self._before), self._before)

@@ -140,7 +140,7 @@ class SystemRun:
         allow_open_files()
         if self._history is not None:
             load_libraries()
-        verb = "starting" if self.trial.existing is None else "connecting to"
+        verb = "starting" if self.trial.connect is None else "connecting to"
         self.say(f"{verb} {self.trial.nodes} server{'s' * (self.trial.nodes > 1)} of {self.system.name}")
         self._given = with_patience(self.trial, self.system.settings(), self.settings)
         self._loop = uvloop.new_event_loop()
@@ -268,7 +268,7 @@ class SystemRun:
             self._wait(self.exits.look())
 
     def _prepare_load(self) -> None:
-        if self.trial.workload.preloaded:
+        if self.trial.workload.preload:
             self.say(f"preloading {self.trial.workload.keys:,} keys")
             preload(self, self.trial, self.family, self.say)
         self._wait(self.roll_call.before_load())
@@ -310,7 +310,7 @@ class SystemRun:
     async def _connect(self, connections: Sequence[Connection]) -> None:
         """Start the clients, first those of this process."""
         proxied = self.between.clients
-        await connect_all(connections, together=proxied or bool(self.trial.distance))
+        await connect_all(connections, together=proxied or bool(self.trial.host_round_trip))
         for other in self._others:
             await other.open()
             self.go(other.listen())

@@ -68,7 +68,7 @@ def plan(system: Description[Any], settings: Any, nodes: int, seed: int, duratio
 
 def on_several_machines(trial: Trial, system: Description[Any], settings: Any) -> Trial:
     """The trial without the steps of its tour that need all members on one machine."""
-    if not isinstance(tour := trial.tour, Tour):
+    if (tour := trial.tour) is None:
         return trial
     layout = system.layout(settings, trial.nodes)
     refused = {step: why for step in tour.steps if (why := refusal(system, layout, step.faults, far=True))}

@@ -12,6 +12,7 @@ import msgspec
 import numpy as np
 import pytest
 
+from bench.checkers.harm import Harm
 from bench.compare import Comparison, Side, compare, load
 from bench.compare.comparing import holm, with_intervals
 from bench.compare.power import drawn, false_alarms, power, redrawn
@@ -20,7 +21,7 @@ from bench.compare.words import conclusion, lines
 from bench.errors import UsageError
 from bench.network import Lognormal, Network
 from bench.run import run_trial
-from bench.trial import Bias, ClientOutage, Harm, Latency, Recovery, Result, Trial
+from bench.trial import Bias, ClientOutage, Latency, Recovery, Result, Trial
 from bench.units import nanoseconds
 from bench.workload.spec import Workload
 from tests.bench.sweep import fake

@@ -20,7 +20,7 @@ def test_an_estimate_scales_a_sample_and_never_runs_all_keys(monkeypatch: pytest
     written: list[int] = []
 
     def run_one(trial: Trial, entry: str) -> None:
-        written.append(trial.workload.keys * trial.workload.preloaded)
+        written.append(trial.workload.keys * trial.workload.preload)
 
     for module in (preloads, preparing):
         monkeypatch.setattr(module, "run_one", run_one)

@@ -12,7 +12,8 @@ from bench.metrics.catalog import MEASURED, METRICS, OPTIONAL, SECTIONS, metric_
 from bench.metrics.terms import versions_differ
 from bench.results.columns import all_columns, metrics
 from bench.summary.metrics import column_of, measure
-from bench.trial import METRICS_VERSION, Result
+from bench.trial import Result
+from bench.trial.result import METRICS_VERSION
 from tests.bench.results.earlier import stored_earlier
 
 

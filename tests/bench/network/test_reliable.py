@@ -14,7 +14,7 @@ import numpy as np
 import pytest
 
 import bench
-from bench.network import Constant, Network
+from bench.network import Constant
 from bench.network.delivered import Tally
 from bench.network.ordering import Path
 from bench.network.reliable import Stream
@@ -173,7 +173,3 @@ def test_a_back_off_that_outlasts_the_default_deadline_is_no_violation(protocol:
     trial = bench.make_trial(protocol, fault="lossy-link servers by 0.7 at 1s for 15s", **options)
     assert run_trial(trial)[0].verdict != "invalid"
     assert run_trial(msgspec.structs.replace(trial, default_liveness=None))[0].verdict == "invalid"
-
-
-def test_a_network_without_the_option_is_stored_as_before() -> None:
-    assert b"reliable" not in msgspec.json.encode(Network())

@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 
 from bench.assessment.assess import failed
+from bench.checkers.harm import Harm
 from bench.report.benchmark.brief import brief_table
 from bench.report.pages import markdown
 from bench.report.pages.first_screen import opening
@@ -22,7 +23,7 @@ from bench.results.store import Description, Row
 from bench.stats.intervals import interval
 from bench.summary import summarize
 from bench.sweep import SweepResult
-from bench.trial import Bias, ClientOutage, Harm, Latency, MachineBias, Result, Timeline, Trial
+from bench.trial import Bias, ClientOutage, Latency, MachineBias, Result, Timeline, Trial
 from bench.workload.spec import Workload
 
 from ..sweep import fake

@@ -158,4 +158,4 @@ def test_a_sweep_of_real_servers_stores_history_and_logs(tmp_path: Path) -> None
     logs = evidence.log_files(tmp_path, row.key)
     assert list(logs) == ["n1", "n2", "n3"]
     assert b"elected leader" in logs["n1"].read_bytes()
-    assert row.result.files is msgspec.UNSET
+    assert row.result.files is None

@@ -8,11 +8,12 @@ import pytest
 from msgspec.structs import replace
 
 from bench import run_sweep
+from bench.checkers.harm import Harm
 from bench.errors import UsageError
 from bench.report.pages.first_screen import opening
 from bench.report.sentences.conclusions import answer
 from bench.sweep import Options, Sweep, Threshold, execute, summarize
-from bench.trial import ClientOutage, Harm, Trial
+from bench.trial import ClientOutage, Trial
 
 from .made import CLOSED, OPEN, by_nodes, cell, swept, told, unmet
 

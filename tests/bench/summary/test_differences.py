@@ -9,6 +9,7 @@ import pytest
 from msgspec.structs import replace
 from scipy import stats
 
+from bench.checkers.harm import Harm
 from bench.faults.spec import FaultRecord
 from bench.metrics.catalog import CATCH_UP
 from bench.report.sentences.conclusions import answer
@@ -18,7 +19,7 @@ from bench.stats.significance import paired_p_value
 from bench.stats.spread import ALIKE, shared_spread
 from bench.summary import summarize
 from bench.sweep import SweepResult
-from bench.trial import ClientOutage, Harm, Latency, Result
+from bench.trial import ClientOutage, Latency, Result
 
 from .made import CLOSED, OPEN, by_nodes, cell, swept, told, with_outages
 

@@ -8,11 +8,12 @@ import pytest
 from msgspec.structs import replace
 
 import bench
+from bench.checkers.harm import Harm
 from bench.report.sentences.conclusions import answer
 from bench.summary import Group, summarize
 from bench.summary.service import service_of
 from bench.sweep import SweepResult
-from bench.trial import Harm, Operations
+from bench.trial import Operations
 
 from .made import CLOSED, OPEN, by_nodes, cell, swept, with_outages
 

@@ -9,6 +9,7 @@ import msgspec
 import numpy as np
 import pytest
 
+from bench.checkers.harm import Harm
 from bench.compare import compare
 from bench.compare.sides import of_sweep
 from bench.gate import judged
@@ -20,7 +21,7 @@ from bench.summary import summarize
 from bench.summary.goals import goal_of
 from bench.summary.judging import Outcome
 from bench.sweep import Threshold
-from bench.trial import ClientOutage, Harm, Result
+from bench.trial import ClientOutage, Result
 from bench.tune import Constraint, Study, Whole, goals, metrics
 from bench.tune.confirming import Again, Contest
 from bench.tune.log import Measurement, written

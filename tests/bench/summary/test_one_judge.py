@@ -5,11 +5,11 @@ from __future__ import annotations
 import numpy as np
 import pytest
 
+from bench.checkers.harm import Harm
 from bench.report.sentences.conclusions import ranking
 from bench.results.result import SweepResult
 from bench.summary import summarize
 from bench.sweep.findings import contenders
-from bench.trial import Harm
 from bench.tune import Study, Whole, advice, goals, metrics
 from bench.tune.confirming import Again, Contest
 from bench.tune.log import Measurement

@@ -11,11 +11,12 @@ import pytest
 from msgspec.structs import replace
 from scipy import stats
 
+from bench.checkers.harm import Harm
 from bench.report.pages.first_screen import opening
 from bench.report.sentences.conclusions import answer
 from bench.stats.significance import any_differ, below, p_value
 from bench.summary import summarize
-from bench.trial import Harm, Latency, Result
+from bench.trial import Latency, Result
 
 from ..sweep import fake
 from .made import OPEN, by_nodes, swept

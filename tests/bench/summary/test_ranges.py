@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 
 from bench import run_sweep
+from bench.checkers.harm import Harm
 from bench.metrics.catalog import LONGEST_OUTAGE, OUTAGE
 from bench.report.sentences.conclusions import answer
 from bench.report.sentences.numbers import estimate_text, interval_text
@@ -20,7 +21,7 @@ from bench.summary.bounds import Limits
 from bench.summary.metrics import Reading
 from bench.summary.unresolved import open_bound
 from bench.sweep import Threshold
-from bench.trial import ClientOutage, Harm, Latency, Result, Trial
+from bench.trial import ClientOutage, Latency, Result, Trial
 from bench.tune import feasibility
 from bench.workload.spec import Workload
 

@@ -7,13 +7,14 @@ from typing import Any
 
 import pytest
 
+from bench.checkers.harm import Harm
 from bench.errors import UsageError
 from bench.report.pages.first_screen import opening
 from bench.report.sentences.conclusions import answer, concluded, recommended
 from bench.results.result import Conclusion, SweepResult
 from bench.summary.goals import goal_of
 from bench.sweep import Options, Sweep, execute, summarize
-from bench.trial import Harm, Result
+from bench.trial import Result
 
 from .made import by_nodes, cell, swept
 

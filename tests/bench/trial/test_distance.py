@@ -38,9 +38,8 @@ def test_a_remedy_names_a_timeout_that_the_distance_exceeds() -> None:
 def test_it_is_stored_but_changes_no_key() -> None:
     given = make_trial("raft", runtime="ray")
     measured = given.at_distance(100 * MS)
-    assert msgspec.json.decode(msgspec.json.encode(measured), type=Trial).distance == 100 * MS
+    assert msgspec.json.decode(msgspec.json.encode(measured), type=Trial).host_round_trip == 100 * MS
     assert measured.key("code") == given.at_distance(110 * MS).key("code") == given.key("code")
-    assert b"host_round_trip" not in msgspec.json.encode(measured.at_distance(0))
 
 
 def test_the_command_to_run_it_again_names_the_cluster() -> None:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import Any
 
-import msgspec
 import numpy as np
 import pytest
 
@@ -113,19 +112,12 @@ def test_several_generators_share_the_keys_and_write_different_values() -> None:
     assert len({each.value for each in writes}) == 7
 
 
-def test_a_trial_without_it_is_encoded_as_before() -> None:
-    plain = bench.make_trial("raft")
-    assert bench.make_trial("raft", preload=False) == plain
-    assert b"preload" not in msgspec.json.encode(plain)
-    assert "preload" not in repr(plain.workload)
-
-
 def test_descriptions_and_the_script_of_a_run_keep_it() -> None:
     result, record = run(keys=3, preload=True, duration=0.2)
     assert "--preload" in command_of(result.spec)
     assert "3 keys, uniform, preloaded" in operations_text(result.spec)
     scripted = explicit(result.spec, record)[1].workload
-    assert scripted.preloaded
+    assert scripted.preload
     assert [call.at for call in scripted.script] == np.arange(0, 200_000_000, 10_000_000).tolist()
 
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 import shlex
 from typing import Any
 
-import msgspec
 import numpy as np
 import pytest
 
@@ -73,11 +72,6 @@ def test_what_contradicts_is_refused(options: dict[str, Any], message: str) -> N
 def test_a_shared_key_and_one_per_client_are_needed() -> None:
     with pytest.raises(UsageError, match="17 in all"):
         Workload(clients=16, conflict_share=0.5).validate()
-
-
-def test_other_trials_keep_their_keys() -> None:
-    encoded = msgspec.json.encode(bench.make_trial("raft"))
-    assert b"conflict_share" not in encoded and b"leader_region" not in encoded
 
 
 def test_the_printed_command_has_the_share_in_place_of_the_keys() -> None:

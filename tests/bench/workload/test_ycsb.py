@@ -73,13 +73,13 @@ def test_what_a_file_leaves_out_has_the_defaults_of_ycsb(tmp_path: Path) -> None
 
 def test_options_override_the_file(tmp_path: Path) -> None:
     found = load(saved(tmp_path, SHOP), keys=5, zipf=1.2, threads=2, preload=False)
-    assert (found.keys, found.skew, found.rate, found.preloaded, found.value_bytes) == (5, 1.2, None, False, 200)
+    assert (found.keys, found.skew, found.rate, found.preload, found.value_bytes) == (5, 1.2, None, False, 200)
 
 
 @pytest.mark.parametrize("option", [{"distribution": "zipfian"}, {"skew": 0.99}, {"zipf": 0.5}, {"key_draw": "plain"}])
 def test_our_options_keep_their_plain_draw(tmp_path: Path, option: dict[str, object]) -> None:
     found = load(saved(tmp_path, SHOP), **option)
-    assert (found.distribution, found.draws_as_ycsb, found.inserts) == ("zipfian", False, 0)
+    assert (found.distribution, found.draws_as_ycsb, found.insert_share) == ("zipfian", False, 0)
     assert "key_draw" not in repr(found)
 
 
@@ -95,7 +95,7 @@ def test_a_draw_that_the_file_implied_gives_way_in_a_script_too(tmp_path: Path, 
 
 def test_another_distribution_may_be_drawn_as_by_ycsb(tmp_path: Path) -> None:
     found = load(saved(tmp_path, SHOP), distribution="latest", key_draw="ycsb")
-    assert (found.distribution, found.draws_as_ycsb, found.inserts) == ("latest", True, 0.5)
+    assert (found.distribution, found.draws_as_ycsb, found.insert_share) == ("latest", True, 0.5)
 
 
 def test_a_target_below_zero_is_no_limit(tmp_path: Path) -> None:
@@ -111,7 +111,7 @@ def test_a_missing_threadcount_is_named(tmp_path: Path) -> None:
 def test_scans_make_it_a_workload_of_queries(tmp_path: Path) -> None:
     text = "recordcount=9\nreadproportion=0\nupdateproportion=0\nscanproportion=0.9\ninsertproportion=0.1"
     found = bench.make_trial("indexed", workload=saved(tmp_path, text)).workload
-    assert (found.kind, dict(found.functions), found.preloaded) == ("query", {"scan": 0.9, "put": 0.1}, True)
+    assert (found.kind, dict(found.functions), found.preload) == ("query", {"scan": 0.9, "put": 0.1}, True)
 
 
 def test_the_notes_name_what_is_ignored_and_never_its_value(tmp_path: Path) -> None:

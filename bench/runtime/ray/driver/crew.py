@@ -67,7 +67,7 @@ class Crew:
         self.down: set[str] = set()
         self.lives: list[tuple[int, str, bool]] = []
         self.given_up = ""
-        self.effects = Effects(trial.distance)
+        self.effects = Effects(trial.host_round_trip)
         self.on_event: Callable[[Event], None] = lambda event: None
 
     # --- who is where ------------------------------------------------------------------------------------------------

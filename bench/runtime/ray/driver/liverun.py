@@ -143,7 +143,7 @@ class LiveRun:
     def load(self) -> RunRecord:
         """Run the load with its faults, heal them, check liveness, and return the record."""
         trial, supervisor, injector = self.trial, self.supervisor, self.injector
-        if trial.workload.preloaded:
+        if trial.workload.preload:
             self._write_every_key()
         start = self._start = self._announce_load_start()
         starts = supervisor.recorders.begin(start)

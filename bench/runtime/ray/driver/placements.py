@@ -8,9 +8,10 @@ from typing import Any, Literal, NamedTuple
 
 from ....faults.targets import zones_of
 from ....limits import PROCESSES
-from ....trial import ALONE_UP_TO, NODES_PER_ACTOR, Trial
+from ....trial import Trial
 from ....trial.demand import Demand, Layout, Zones
 from ....trial.programs import runs_program, server_names
+from ....trial.spec import ALONE_UP_TO, NODES_PER_ACTOR
 from ....workload.generator import Part, split
 from ...maelstrom.lines import SERVICES
 from ..orders import Conditions

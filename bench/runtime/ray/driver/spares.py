@@ -7,7 +7,7 @@ from typing import Any
 
 from ....faults import spec
 from ....faults.targets import HOST, largest_minority
-from ....trial import ALONE_UP_TO
+from ....trial.spec import ALONE_UP_TO
 
 MOST_SPARES = 6
 """A trial with up to ten processes starts at most this many spares for restarts. Each takes about 60 MB."""

@@ -98,7 +98,7 @@ class Supervisor(Crew):
             placement.machine = machine
         count = len(self.placements) - len(self.generators)
         if not self.runs_programs:  # start the processes that send signals now: on a distant machine it is slow
-            self.pool.prepare_faults(machines[:count], ahead=bool(trial.distance))
+            self.pool.prepare_faults(machines[:count], ahead=bool(trial.host_round_trip))
         if self.by_ray:  # Ray must not restart a generator's process, or its death would go unnoticed
             self.pool.ensure(machines[count:], roles=roles[count:])
             workers = self.pool.take(machines[:count], restarts=True, roles=roles[:count])
@@ -110,7 +110,9 @@ class Supervisor(Crew):
             f"process {worker.pid}": worker.actor.warm.remote(trial.protocol, trial.mutant or "", self._bundle)
             for worker in workers
         }
-        self.pool.signals.reach(() if self.runs_programs else workers[:count], CREATE_S, ahead=bool(trial.distance))
+        self.pool.signals.reach(
+            () if self.runs_programs else workers[:count], CREATE_S, ahead=bool(trial.host_round_trip)
+        )
         answers(warm, ANSWER_S, f"to import {trial.protocol}")
         self.pool.give_back(workers[len(self.placements) :])
         if self.runs_programs:

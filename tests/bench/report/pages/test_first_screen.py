@@ -8,13 +8,13 @@ import pytest
 from click.testing import CliRunner
 
 import bench
+from bench.checkers.harm import Harm
 from bench.cli import main
 from bench.report.pages.first_screen import opening
 from bench.report.plotting.defaults import opening_plots
 from bench.report.plotting.panels import panels
 from bench.results.table import Table
 from bench.summary import summarize
-from bench.trial import Harm
 
 from ...summary.made import by_nodes, cell, swept
 

@@ -15,6 +15,7 @@ from click.testing import CliRunner
 from PIL import Image
 
 import bench
+from bench.checkers.harm import Harm
 from bench.cli import main
 from bench.errors import UsageError
 from bench.faults.spec import FaultRecord
@@ -25,7 +26,7 @@ from bench.results.store import RunFolder, Skipped
 from bench.summary import Group, summarize
 from bench.summary.clients import split_requests
 from bench.sweep import SweepResult
-from bench.trial import Harm, Latency, Result, Timeline
+from bench.trial import Latency, Result, Timeline
 
 from ...summary.made import cell, swept
 

@@ -11,6 +11,7 @@ import msgspec
 import pytest
 from click.testing import CliRunner
 
+from bench.checkers.harm import Harm
 from bench.cli import main
 from bench.errors import UsageError
 from bench.report.plotting import paper
@@ -22,7 +23,7 @@ from bench.report.plotting.styling import Styling
 from bench.results.grid import UNUSED
 from bench.results.store import RunFolder
 from bench.sweep import SweepResult
-from bench.trial import Harm, Result
+from bench.trial import Result
 
 from ...summary.made import OPEN, cell, swept
 from .test_plotting import BURST, HISTOGRAMS, grid

@@ -6,7 +6,6 @@ import random
 from collections import Counter
 from typing import Any
 
-import msgspec
 import pytest
 
 from bench import make_trial
@@ -82,10 +81,6 @@ def test_the_option_is_refused_where_it_cannot_hold() -> None:
         make_trial("raft", runtime="ray", machine_per_server=True, actor_nodes=2)
     with pytest.raises(UsageError, match="needs 3 machines for 3 servers, and has 1"):
         run_trial(make_trial("etcd", runtime="ray", nodes=3, machine_per_server=True))
-
-
-def test_a_trial_without_the_option_is_encoded_as_before() -> None:
-    assert b"machine_per_server" not in msgspec.json.encode(make_trial("raft", runtime="ray", machine_per_server=False))
 
 
 def test_the_floor_asks_for_its_cpus_on_one_machine() -> None:

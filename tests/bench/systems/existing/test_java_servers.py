@@ -138,7 +138,7 @@ def test_an_interrupted_run_removes_its_data(server: Own) -> None:
 def test_cassandra_promises_what_its_commit_log_allows(server: OwnCassandra) -> None:
     param = patient(server) | {"lightweight_transactions": True}
     result = bench.run_trial("cassandra", connect=server.url, duration=6, clients=4, param=param).result
-    existing = result.spec.existing
+    existing = result.spec.connect
     assert (result.verdict, result.spec.workload.rate, existing.promises) == ("valid", 50, ("cas-register",))
     assert existing.reported == {"datacenter": "dc1", "nodes": "1", "replicas": "1", "commitlog_sync": "batch"}
     with pytest.raises(UsageError, match="the server has commitlog_sync=batch"):
@@ -152,7 +152,7 @@ def test_a_ring_that_advertises_another_machine_needs_consent(server: OwnCassand
     with pytest.raises(UsageError, match=f"advertises '{server.address}'.*--allow-remote"):
         bench.run_trial("cassandra", connect=server.url)
     load = {"duration": 1, "clients": 1, "param": patient(server)}
-    assert bench.run_trial("cassandra", connect=server.url, allow_remote=True, **load).result.spec.existing
+    assert bench.run_trial("cassandra", connect=server.url, allow_remote=True, **load).result.spec.connect
 
 
 @pytest.mark.parametrize("server", ["kafka"], indirect=True)
@@ -161,8 +161,8 @@ def test_kafka_promises_what_its_brokers_report(server: OwnKafka) -> None:
     server.tool("kafka-configs.sh", *cluster, "--add-config", "log.flush.interval.messages=1")
     load = {"duration": 20, "threads": 1, "keys": 2, "clients": 4, "liveness": 60, "param": patient(server)}
     result = bench.run_trial("apache-kafka", connect=server.url, **load).result
-    assert (result.verdict, result.spec.existing.promises) == ("valid", ("log-stale-end",))
-    assert result.spec.existing.reported["log.flush.interval.messages"] == "1"
+    assert (result.verdict, result.spec.connect.promises) == ("valid", ("log-stale-end",))
+    assert result.spec.connect.reported["log.flush.interval.messages"] == "1"
 
 
 def test_kafka_is_judged_by_the_topics_that_a_separate_controller_creates() -> None:
@@ -176,7 +176,7 @@ def test_kafka_is_judged_by_the_topics_that_a_separate_controller_creates() -> N
     }
     with OwnKafkaController() as controller, OwnKafka(1, controller, properties=properties) as broker:
         load = {"workload": "log-plain", "duration": 2, "keys": 2, "clients": 1, "param": patient(broker)}
-        judged = bench.run_trial("apache-kafka", connect=broker.url, **load).result.spec.existing
+        judged = bench.run_trial("apache-kafka", connect=broker.url, **load).result.spec.connect
         assert judged.reported["replicas"] == "1" and "(replicas=1," in judged.reason
 
         server = existing(broker.url)

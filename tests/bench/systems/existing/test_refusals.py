@@ -6,7 +6,6 @@ import socket
 from dataclasses import replace
 from pathlib import Path
 
-import msgspec
 import pytest
 import uvloop
 from click.testing import CliRunner
@@ -138,10 +137,6 @@ def test_a_stored_trial_is_no_permission_to_connect() -> None:
     assert f"bench run redis --connect {REDIS}" in refusal("replay", str(single_runs.begin(trial)), "--rerun")
     with pytest.raises(UsageError, match="contacted only when you name it"):
         bench.run_trial(trial)
-
-
-def test_other_trials_are_encoded_without_the_field() -> None:
-    assert b"connect" not in msgspec.json.encode(Trial(protocol="redis"), order="deterministic")
 
 
 def test_a_file_replaces_the_environment_and_its_lines_are_not_repeated(monkeypatch) -> None:

@@ -103,7 +103,7 @@ def test_runs_in_a_row_leave_other_data_untouched_and_nothing_behind(kind: type[
             ).result
             assert (result.verdict, result.trial, result.harmful) == ("valid", "complete", False)
             assert result.spec.workload.rate == 50
-            assert result.spec.existing.promises
+            assert result.spec.connect.promises
             assert server.contents() == before
     assert len(set(re.findall(r"writing only to (.*) at", capsys.readouterr().err))) == 2 + len(workloads)
 
@@ -246,7 +246,7 @@ def test_a_setting_that_changes_during_the_run_weakens_the_promise() -> None:
             if phase == "liveness":
                 server.ask("CONFIG", "SET", "appendfsync", "no")
 
-        existing = bench.run_trial("redis", connect=server.url, duration=1, progress=weaken).result.spec.existing
+        existing = bench.run_trial("redis", connect=server.url, duration=1, progress=weaken).result.spec.connect
     assert "cas-register" not in existing.promises
     assert existing.reason.startswith("after the load")
 
@@ -255,7 +255,7 @@ def test_a_setting_that_changes_during_the_run_weakens_the_promise() -> None:
 def test_what_redis_is_and_says_decides(monkeypatch) -> None:
     with OwnRedis("--rename-command", "CONFIG", "", "--rename-command", "AUTH", "", "--unixsocket", "socket") as server:
         url = f"unix://{server.folder}/socket"
-        assert "does not say" in bench.run_trial("redis", connect=url, duration=1).result.spec.existing.reason
+        assert "does not say" in bench.run_trial("redis", connect=url, duration=1).result.spec.connect.reason
         with pytest.raises(UsageError, match="does not report that"):
             bench.run_trial("redis", connect=url, param={"persistence": "always"})
         with (
@@ -285,7 +285,7 @@ def test_what_postgres_is_and_says_decides(monkeypatch) -> None:
         run = bench.run_trial(
             "postgres", connect=url, duration=1, workload="bank", param={"isolation": "repeatable read"}
         )
-        existing = run.result.spec.existing
+        existing = run.result.spec.connect
         assert (existing.promises, existing.reported["transaction_isolation"]) == ((), "repeatable read")
         with pytest.raises(UsageError, match="the server has synchronous_commit=false"):
             bench.run_trial("postgres", connect=url, param={"synchronous_commit": True})

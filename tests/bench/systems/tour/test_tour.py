@@ -7,7 +7,6 @@ import shutil
 from itertools import pairwise
 from pathlib import Path
 
-import msgspec
 import pytest
 
 import bench
@@ -146,10 +145,6 @@ def test_a_sweep_runs_a_tour_per_seed_on_real_servers(tmp_path: Path) -> None:
     sweep = Sweep.of(files.write(tmp_path).name, {"reads": ["primary", "any"]}, torture=True)
     (one, two), (other, _) = ([cell.trial("ray", seed) for seed in (1, 2)] for cell in sweep.cells())
     assert one.faults == other.faults != two.faults and one.runtime == "ray"
-
-
-def test_other_trials_are_stored_as_before() -> None:
-    assert b"tour" not in msgspec.json.encode(bench.make_trial("etcd", runtime="ray"))
 
 
 @pytest.mark.live
