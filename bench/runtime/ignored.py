@@ -9,7 +9,6 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from functools import reduce
-from typing import TYPE_CHECKING, Any
 
 from protocols.family import Family
 
@@ -21,9 +20,6 @@ from ..trial.programs import ProgramSettings, file_name, runs_program, settings_
 from ..workload.loads import REGISTER, kind_of, served
 from ..workload.maelstrom import KINDS, LIN_KV, PREFIX
 
-if TYPE_CHECKING:
-    from ..systems.declared.description import Description
-
 NONE, PARTLY, PERHAPS = "has no effect on", "applies only in part to", "may have no effect on"
 Finding = tuple[str, str] | None
 """How far a setting falls short, and why; None if it applies."""
@@ -34,22 +30,27 @@ class Setup:
     """What decides whether a setting applies.
 
     Attributes:
-        system: the real system; None for a program or a protocol.
+        direct_clients: whether nothing can be put between the clients and the servers of a real system.
         packets: whether the members of the real system have packet-level links.
         one_generator: why the real system gets only one load generator; empty if it gets as many as were asked for.
     """
 
     trial: Trial
     family: Family
-    system: Description[Any] | None = None
+    direct_clients: bool = False
     packets: bool = False
     one_generator: str = ""
+
+    @property
+    def real(self) -> bool:
+        """Whether the trial is of a real system, and not of a program or a protocol."""
+        return not self.family.has_nodes
 
     @property
     def workload(self) -> str:
         """The name of the kind of workload, as it is typed."""
         name = kind_of(self.trial.workload, self.family).name
-        return LIN_KV if name == REGISTER and self.system is None else name.removeprefix(PREFIX)
+        return LIN_KV if name == REGISTER and not self.real else name.removeprefix(PREFIX)
 
     @property
     def registers(self) -> bool:
@@ -68,7 +69,7 @@ def _never(reason: str) -> Rule:
 
 
 def _programs_only(reason: str) -> Rule:
-    return lambda setup: None if setup.system is None else (NONE, reason)
+    return lambda setup: (NONE, reason) if setup.real else None
 
 
 _simulator_only = _never("it is a setting of the simulator")
@@ -84,13 +85,13 @@ def _generators(setup: Setup) -> Finding:
 
 def _faults(setup: Setup) -> Finding:
     for fault in setup.trial.faults:
-        if setup.system is None and tag_of(fault) == "drain":
+        if not setup.real and tag_of(fault) == "drain":
             return PARTLY, f"'{format_fault(fault)}' kills it without notice, because its protocol has no such message"
     return _duplicating_faults(setup)
 
 
 def _duplicating_faults(setup: Setup) -> Finding:
-    once = setup.system is not None or setup.trial.network.reliable
+    once = setup.real or setup.trial.network.reliable
     for fault in setup.trial.faults:
         if once and isinstance(fault, LossyLink) and fault.duplication:
             return PARTLY, f"'{format_fault(fault)}' loses messages, but duplicates none"
@@ -102,13 +103,9 @@ def _duplicating_faults(setup: Setup) -> Finding:
 DIRECT = "nothing can be put between its clients and its servers"
 
 
-def _direct_clients(setup: Setup) -> bool:
-    return setup.system is not None and not setup.system.capabilities.client_links
-
-
 def _all_links(setup: Setup) -> Finding:
     """Of a setting that is meant for the links of clients too."""
-    if not _direct_clients(setup):
+    if not setup.direct_clients:
         return None
     return NONE if setup.trial.nodes == 1 else PARTLY, DIRECT
 
@@ -119,7 +116,7 @@ def _latency(setup: Setup) -> Finding:
         return NONE, "the regions of --network decide the latency of every link"
     if network.client_latency is None:
         return _all_links(setup)
-    if setup.system is not None and setup.trial.nodes == 1:
+    if setup.real and setup.trial.nodes == 1:
         return NONE, "it has one server, and --client-latency decides the latency of its clients"
     return None
 
@@ -128,17 +125,17 @@ def _client_latency(setup: Setup) -> Finding:
     network = setup.trial.network
     if network.regions is not None and network.regions.place:
         return NONE, "the regions of --network decide the latency of every link"
-    return (NONE, DIRECT) if _direct_clients(setup) and network.client_latency != Constant(0) else None
+    return (NONE, DIRECT) if setup.direct_clients and network.client_latency != Constant(0) else None
 
 
 def _duplication(setup: Setup) -> Finding:
-    if setup.system is None:
+    if not setup.real:
         return (NONE, "with --reliable, links deliver everything once") if setup.trial.network.reliable else None
     return None if setup.packets else (NONE, "TCP delivers everything once")
 
 
 def _unreliable(setup: Setup) -> Finding:
-    if setup.system is None or setup.trial.network.reliable:
+    if not setup.real or setup.trial.network.reliable:
         return None
     return NONE, "a real server's TCP connections are always reliable"
 
@@ -147,13 +144,13 @@ def _unreliable(setup: Setup) -> Finding:
 
 
 def _value_bytes(setup: Setup) -> Finding:
-    if setup.system is None:
+    if not setup.real:
         return NONE, "Maelstrom's workloads send numbers and short texts"
     if not setup.registers:
         return NONE, f"the workload {setup.workload} has no values of that size"
-    if setup.system.values == "unknown":
+    if setup.family.values == "unknown":
         return PERHAPS, "it does not declare whether its clients send whole values"
-    return None if setup.system.values == "bytes" else (NONE, "its clients store each value as a number")
+    return None if setup.family.values == "bytes" else (NONE, "its clients store each value as a number")
 
 
 def _keys(setup: Setup) -> Finding:
@@ -299,7 +296,7 @@ def warnings_for(setup: Setup) -> tuple[str, ...]:
     program = runs_program(setup.trial)
     who = f"the program {file_name(setup.trial.params)}" if program else setup.trial.protocol
     of_protocol = {field: (RULES[field][0], rule) for field, rule in PROTOCOL_RULES.items()}
-    rules = RULES if program or setup.system is not None else of_protocol
+    rules = RULES if program or setup.real else of_protocol
     return tuple(
         f"{name} {found[0]} {who}: {found[1]}"
         for field, (name, rule) in rules.items()

@@ -115,7 +115,8 @@ class SystemRun:
         if reason := self.one_generator if wanted > 1 else "":
             wanted = 1
             say(f"one load generator, not {trial.generators}: {reason}")
-        self.warnings = warnings_for(Setup(trial, family, system, self.between.packets, reason))
+        direct = not system.capabilities.client_links
+        self.warnings = warnings_for(Setup(trial, family, direct, self.between.packets, reason))
         self._parts = split(len(self.clients), wanted)
         self._others: list[Remote] = []
         self.started = 0

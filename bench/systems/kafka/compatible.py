@@ -46,8 +46,8 @@ class Broker(Program):
         return "" if spec is None or spec.origin is None else str(Path(spec.origin).parent / self.file)
 
     def version(self) -> str:
-        """The last word of what it prints."""
-        return self.told(self.version_flag).split()[-1]
+        """The word after its name. Warnings of the dynamic loader may follow."""
+        return self.told(self.version_flag).split()[1]
 
     async def answers(self, member: Member) -> bool:
         """Whether it listens."""

@@ -67,8 +67,9 @@ def trial_of(protocol: str, **options: Any) -> Trial:
 
 
 def warned(trial: Trial, **more: Any) -> list[str]:
-    system = None if trial.protocol == "program" else description_of(trial.protocol)
-    return list(warnings_for(Setup(trial, subject_of(trial.protocol).family, system, **more)))
+    subject = subject_of(trial.protocol)
+    direct = subject.system is not None and not subject.system.capabilities.client_links
+    return list(warnings_for(Setup(trial, subject.family, direct, **more)))
 
 
 def test_every_field_of_a_trial_is_decided() -> None:

@@ -25,7 +25,7 @@ def test_a_second_broker_is_refused() -> None:
 
 
 def test_a_server_on_the_path_comes_first(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    (tmp_path / "tansu").write_text("#!/bin/sh\necho tansu 9.9\n")
+    (tmp_path / "tansu").write_text("#!/bin/sh\necho tansu 9.9\necho a warning >&2\n")
     (tmp_path / "tansu").chmod(0o755)
     monkeypatch.setenv("PATH", str(tmp_path))
     assert description_of("tansu").version() == "9.9"
