@@ -152,7 +152,8 @@ def _register(family: Family, owner: Owner, source: Source, attribute: str) -> s
 def locate(given: Path) -> Path | None:
     """The file beside the script that names it, or else in the current folder; None if there is none."""
     frames = (frame.f_globals for frame, _ in traceback.walk_stack(None))
-    caller = Source.of(next((each for each in frames if not each.get("__name__", "").startswith("bench.")), {}))
+    ours = ("bench.", "functools")  # a cached property of ours is called through functools
+    caller = Source.of(next((each for each in frames if not each.get("__name__", "").startswith(ours)), {}))
     beside = [] if caller is None or caller.is_library else [caller.path.parent]
     for folder in (*beside, Path(), *loading.folders):
         if os.path.isfile(folder / given):

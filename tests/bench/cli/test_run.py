@@ -220,8 +220,8 @@ class TestNothingIsStarted:
         [
             (("rfat",), "bench: unknown protocol 'rfat': did you mean 'raft'?"),
             (("raft", "--rate", "-1"), "bench: rate -1 is out of range"),
-            (("raft", "--rate", "nan"), "bench: invalid value for '--rate': 'nan' is not a number"),
-            (("raft", "--nodes", "x"), "bench: invalid value for '--nodes': 'x' is not a valid integer"),
+            (("raft", "--rate", "nan"), "bench: --rate 'nan' is invalid: give a number"),
+            (("raft", "--nodes", "x"), "bench: --nodes 'x' is invalid: give a whole number"),
             (("raft", "--nodez", "3"), "'--nodez'"),
             (("raft", "--json", "none/out.json"), "bench: none/out.json cannot be written: there is no folder none"),
             (("raft", "--json", "."), "bench: . is a folder: give the name of a file"),
