@@ -89,9 +89,9 @@ def asks_for_help(words: Sequence[str]) -> bool:
 
 
 def options_text(options: Sequence[click.Option]) -> str:
-    """The help of some options, in their sections."""
-    command = SectionedCommand("", params=list(options), add_help_option=False)
-    context = click.Context(command, max_content_width=100)
+    """The help of a script's options, in their sections."""
+    command = SectionedCommand("", params=list(options))
+    context = click.Context(command, max_content_width=100, help_option_names=["-h", "--help"])
     text = context.make_formatter()
     command.format_options(context, text)
     return text.getvalue().strip("\n")

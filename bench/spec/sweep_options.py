@@ -45,7 +45,7 @@ class Options(Running):
     )
     notes: Sequence[str] = option(
         OUTPUT, Text(), "A sentence for the report's first screen; repeatable.",
-        keyword="note", repeated=True, adds=True, resumes=True,
+        default="none", keyword="note", repeated=True, adds=True, resumes=True,
     )
     want: str = option(
         OUTPUT, Text(),

@@ -228,7 +228,7 @@ class TrialOptions(Layer):
         'A fault, such as "crash leader at 2s for 1s", or a change of --rate, such as "surge by 4x at 2s for 1s". Add '
         "\"every 2s\" to repeat it, and give the option again for another fault. 'bench list faults' lists all kinds, "
         "and docs/faults.md in the manual has an example of each.",
-        repeated=True,
+        default="none", repeated=True,
     )
     faults: tuple[str, ...] = option(
         FAULTS, Text(),

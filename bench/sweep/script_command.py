@@ -60,10 +60,9 @@ def main(sweep: Sweep, argv: Sequence[str] | None) -> int:
     sweep = titled(sweep, sys.modules["__main__"])
 
     def run() -> int:
-        if asks_for_help(words):
-            print(help_of(sweep, path, f"python {path}"))
-            return 0
         given = parse_sweep(words)
         return launch(sweep, replace(given, running=replace(given.running, began=process_start())), path)
 
+    if asks_for_help(words):  # the rest of the script must not go on as if the sweep had run
+        raise SystemExit(exit_code(lambda: print(help_of(sweep, path, f"python {path}"))))
     return exit_code(run)

@@ -13,6 +13,7 @@ import pytest
 from click.testing import CliRunner
 
 import bench
+from bench import run_study
 from bench.cli import main
 from bench.errors import UsageError
 from bench.sweep.published import Published
@@ -125,12 +126,16 @@ def test_want_takes_the_columns_of_a_sweep(bound: str, limits: Any, tolerated: f
         ("raft", "nodes=3,5", "thruput", "did you mean 'throughput'"),
         ("raft", "latency=1..2", None, "has no unit: 1s or 1ms"),
         ("raft", "client_latency=1ms..2", None, "has no unit"),
-        ("tune_quorums", "", None, "--rate does not apply to the study"),
     ],
 )
 def test_mistakes_are_named_before_anything_runs(names: str, values: str, want: str | None, said: str) -> None:
     with pytest.raises(UsageError, match=said):
         built(names, values, want, rate=50.0)
+
+
+def test_a_study_that_makes_its_own_trials_takes_no_option_of_trials() -> None:
+    with pytest.raises(UsageError, match="--rate does not apply to the study"):
+        run_study("tune_quorums", rate=50)
 
 
 @pytest.mark.parametrize("sampler", ["tpe", "fit"])
