@@ -36,6 +36,8 @@ ENVIRONMENT = {
     # A raylet that is up before its object store waits for a second by default. The total of 10 s is Ray's.
     "RAY_raylet_client_connect_timeout_milliseconds": "20",
     "RAY_raylet_client_num_connect_attempts": "500",
+    # The head keeps its last 100,000 tasks for a dashboard, which a private instance lacks. That is 140 kB per trial.
+    "RAY_task_events_max_num_task_in_gcs": "2000",
 }
 
 
