@@ -9,7 +9,7 @@ from bench.faults import notation, spec
 from bench.faults.forms import FORMS, usage
 from bench.faults.notation import format_fault, parse_fault
 from bench.faults.validation import check_runtime, validate_target
-from bench.faults.values import format_latency
+from bench.faults.values import format_latency, format_links, parse_links
 from bench.network.latency import (
     Constant,
     Empirical,
@@ -176,14 +176,12 @@ FIELDS = {
         ),
         min_size=1,
         unique=True,
-    ).map(lambda links: notation.parse_links(notation.format_links([*links, links[0][::-1]]))),
+    ).map(lambda links: parse_links(format_links([*links, links[0][::-1]]))),
 }
 
 
 def faults_of(kind):
     fields = {name: FIELDS[name] for name in kind.__struct_fields__ if name != "extra"}
-    if kind is spec.Action:
-        del fields["node"]
     if kind is spec.Crash:
         fields["down"] = st.none() | times
     if "extra" in kind.__struct_fields__:
