@@ -29,7 +29,7 @@ def _is_longer(result: Result, part: ClientOutage) -> bool:
 def longest_part(result: Result) -> ClientOutage | None:
     """The longest outage of one client or key, if it is longer than that of all requests."""
     parts = (result.write_outage, result.read_outage, result.key_outage)
-    longer = [each for each in parts if each is not None and _is_longer(result, each)]
+    longer = [each for each in parts if each is not None and not each.uncounted and _is_longer(result, each)]
     return max(longer, key=lambda each: (each.length_s, each.censored), default=None)
 
 

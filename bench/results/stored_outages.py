@@ -49,8 +49,10 @@ def _range(result: Result) -> tuple[float, float] | None:
 def _judged(result: Result, wait: ClientOutage | None) -> ClientOutage | None:
     if wait is None:
         return None
-    is_outage = had_fault(result) and wait.length_s > max(_ordinary_wait_s(result), _slow_response_s(result))
-    return replace(wait, least_s=wait.length_s if is_outage else 0.0)
+    if wait.length_s <= _ordinary_wait_s(result):
+        return replace(wait, least_s=0.0)
+    counted = had_fault(result) and wait.length_s > _slow_response_s(result)
+    return replace(wait, least_s=wait.length_s, uncounted=not counted)
 
 
 def _ordinary_wait_s(result: Result) -> float:

@@ -258,6 +258,8 @@ class ClientOutage(msgspec.Struct, frozen=True, kw_only=True):
         censored: it had not ended with the load, so ``length_s`` is a lower bound.
         least_s: by how much it exceeded the normal latency if it is an outage, and 0 if it is an ordinary slow
             response. None until that has been judged.
+        uncounted: it is left out of the longest outage, as releases up to 0.5.0 left out a wait of up to ten median
+            responses, and any wait without a fault.
     """
 
     length_s: float
@@ -265,6 +267,7 @@ class ClientOutage(msgspec.Struct, frozen=True, kw_only=True):
     client: str
     censored: bool = False
     least_s: float | None = None
+    uncounted: bool = False
 
 
 class Messages(msgspec.Struct, frozen=True, kw_only=True):

@@ -65,7 +65,7 @@ def test_every_plain_field_of_a_trial_is_compared() -> None:
     one = range(1, 2)
     for field, trial in changed(msgspec.structs.replace(raft(), generators=1)):  # the default of 0 also means one
         found = compare(side(raft(), seeds=one), side(trial, seeds=one), metrics=["p99_s"])
-        assert [each.field for each in found.differences] == [field] * (field != "seed")
+        assert [each.field for each in found.differences] == [field] * (field not in ("seed", "host_round_trip"))
 
 
 def test_seeds_what_is_drawn_from_them_and_storing_are_no_difference() -> None:

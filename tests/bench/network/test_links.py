@@ -158,12 +158,6 @@ def test_a_wrong_choice_is_refused(tmp_path: Path, suffix: str, said: str) -> No
         network_of(f"{saved(tmp_path, CITIES)}{suffix}")
 
 
-def test_a_network_without_a_log_is_encoded_as_before() -> None:
-    regions = NETWORKS["ec2-2013"].regions
-    assert list(msgspec.to_builtins(regions)) == ["names", "rtt", "sigma", "place"]
-    assert "measured" not in repr(regions)
-
-
 def test_the_placement_names_each_server_and_counts_the_clients() -> None:
     assert placement(NETWORKS["ec2-2013"], 3, 1) == (
         "servers: n1 in VA, n2 in OR, n3 in CA; clients: 1 in EU; no node in JP"

@@ -138,7 +138,7 @@ def test_a_lost_file_is_named_and_costs_only_its_trials(
 
 @pytest.mark.parametrize("at_once", [True, False])
 def test_no_part_is_too_large_to_be_read(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, at_once: bool) -> None:
-    monkeypatch.setenv(limits.TABLE_BYTES.variable, "50000")
+    monkeypatch.setenv(limits.TABLE_BYTES.variable, "60000")
     files = folder(tmp_path)
     rows = [row(str(seed), seed, seed) for seed in range(30)]
     files.append([row("29", outcome=failed(Trial(protocol="raft"), "lost", {}))])

@@ -88,5 +88,11 @@ def test_liveness_needs_an_update_and_the_final_read_ignores_it(mix: str, update
     assert driven.unread() == []
 
 
-def test_torture_does_not_draw_what_a_released_protocol_has_learnt() -> None:
-    assert {torture("raft", seed).workload.kind for seed in range(40)} == {"", "queue", "transactions"}
+def test_torture_draws_every_kind_that_a_protocol_serves() -> None:
+    assert {torture("raft", seed).workload.kind for seed in range(60)} == {
+        "",
+        "queue",
+        "transactions",
+        "counter",
+        "set",
+    }

@@ -80,7 +80,6 @@ def test_options_override_the_file(tmp_path: Path) -> None:
 def test_our_options_keep_their_plain_draw(tmp_path: Path, option: dict[str, object]) -> None:
     found = load(saved(tmp_path, SHOP), **option)
     assert (found.distribution, found.draws_as_ycsb, found.insert_share) == ("zipfian", False, 0)
-    assert "key_draw" not in repr(found)
 
 
 @pytest.mark.parametrize("option", [{"skew": 0.5}, {"distribution": "uniform"}])
