@@ -30,7 +30,7 @@ def sweep_parameters() -> list[click.Option]:
         section=WHAT,
         multiple=True,
         metavar='"LABEL: PROTOCOL NAME=VALUE..."',
-        help="A protocol with its own settings, compared under this label; repeatable.",
+        help="A protocol with its own settings, compared under this label; repeatable.  [default: none]",
     )
     return [variant, *parameters(Options), *parameters(TrialOptions, of_cells())]
 

@@ -97,7 +97,7 @@ class Options(Running):
     explain: bool = option(OUTPUT, Flag(), EXPLAIN_HELP, unset=False)
     baseline: Path | None = option(
         OUTPUT, StoredRun(), "Compare with an earlier run; exit code 4 for a regression.",
-        one_run=True,
+        default="none", one_run=True,
     )
     fail_on_harm: bool = option(
         OUTPUT, Flag(), "Exit with code 4 if a trial did harm, such as a lost write.",

@@ -75,13 +75,13 @@ class TrialOptions(Layer):
     )
     param: tuple[tuple[str, Any], ...] = option(
         TRIAL, Parameter(), "A parameter of the protocol; repeatable.",
-        repeated=True, adds=True, torture=True,
+        default="the protocol's own", repeated=True, adds=True, torture=True,
     )
     mutant: str | None = option(
         TRIAL, Text(),
         "Run this classic mistake instead of the real protocol. It may set parameters, and turns on the nemesis. To "
         "compare it with the protocol, give both the printed parameters and the same --nemesis, --duration and --seed.",
-        metavar="NAME", into="mutant", real=False, torture=True,
+        default="none", metavar="NAME", into="mutant", real=False, torture=True,
     )
     service: str | ServiceTimes | None = option(
         TRIAL, Service(), "Service times: fixed, or calibrated from this machine's floor (sim).",
@@ -136,7 +136,7 @@ class TrialOptions(Layer):
     )
     zipf: float | None = option(
         LOAD, Number(), "Short for --distribution zipfian --skew SKEW.",
-        metavar="SKEW", axis=CONDITION, rivals=("skew", "distribution"),
+        default="none", metavar="SKEW", axis=CONDITION, rivals=("skew", "distribution"),
     )
     key_draw: str | None = option(
         LOAD, Text(),
@@ -233,12 +233,12 @@ class TrialOptions(Layer):
     faults: tuple[str, ...] = option(
         FAULTS, Text(),
         "A ready-made schedule of faults for a failure model, such as crash, omission or timing; repeatable.",
-        metavar="MODEL", repeated=True, real=False,
+        default="none", metavar="MODEL", repeated=True, real=False,
     )
     nemesis: Nemesis | Literal[False] | None = option(
         FAULTS, RandomFaults(),
         "Random faults, drawn from the seed. Name their kinds, as in crash,partition, or get a general mix.",
-        bare=GENERAL,
+        default="none", bare=GENERAL,
     )
     nemesis_interval: int | None = option(
         FAULTS, Time(typical_s=0.5), "Mean time between random faults.",
@@ -297,11 +297,11 @@ class TrialOptions(Layer):
     env: tuple[str, ...] = option(
         PROGRAM, Variable(),
         "An environment variable for it, whose value is not stored; repeatable. NAME alone passes on your own.",
-        repeated=True, adds=True, real=False,
+        default="none", repeated=True, adds=True, real=False,
     )
     files: tuple[str, ...] = option(
         PROGRAM, Text(), "A file or folder that it needs; repeatable.",
-        flag="--with", metavar="PATH", repeated=True, real=False,
+        default="none", flag="--with", metavar="PATH", repeated=True, real=False,
     )
     log_mb: float | None = option(
         PROGRAM, Megabytes(), limits.LOG_HELP,

@@ -37,7 +37,7 @@ def axes_help(sweep: Sweep, script: Path) -> str:
             lines.append(wrapped(about, " " * 6))
     if sweep.spec is not None:
         lines += ["", "The script stands for this command. Options and axes that you give replace these:"]
-        return "\n".join([*lines, wrapped(sweep.command, "  ")])
+        return "\n".join([*lines, wrapped(sweep.command, "    ")])
     return "\n".join([*lines, "", wrapped(f"For an answer from your own numbers, {_ask(script)}.", "")])
 
 
