@@ -28,11 +28,12 @@ from bench.history import HistoryBuilder
 from bench.report.benchmark.disturbance import disturbances
 from bench.report.sentences.capacity import limit_text
 from bench.sweep.generators import more_generators
-from bench.trial import Bias, Latency, MachineBias, NodeCost, Result, Trial, Workload
+from bench.trial import Bias, Latency, MachineBias, NodeCost, Result, Trial
 from bench.trial.capacity import Capacity
 from bench.trial.connections import figures
 from bench.trial.harness import PRIVATE_NETWORK, Busiest, Cpus, RelayBias
 from bench.trial.record import RunRecord
+from bench.workload.spec import Workload
 
 from ..sweep.fake import result
 

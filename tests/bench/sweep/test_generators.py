@@ -22,10 +22,11 @@ from bench.results.result import SweepResult
 from bench.summary import capacities
 from bench.sweep import phases
 from bench.sweep.generators import more_generators
-from bench.trial import Bias, MachineBias, NodeCost, Result, Trial, Workload
+from bench.trial import Bias, MachineBias, NodeCost, Result, Trial
 from bench.trial.capacity import Capacity
 from bench.trial.harness import Cpus
 from bench.workload.generator import split
+from bench.workload.spec import Workload
 
 from ..runtime.ray.raylets import Raylets
 from . import fake
