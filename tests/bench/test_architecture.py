@@ -64,7 +64,7 @@ def test_the_page_lists_every_package_in_the_order_of_the_import_contract() -> N
     first_level = re.findall(r"^  (\S.*?)  ", PAGE.read_text(), re.MULTILINE)
     listed = re.findall(r"(\w+)/", " ".join(first_level))
     packages = {file.parent.name for file in (ROOT / "bench").glob("*/__init__.py")}
-    assert listed == [name for layer in layers for name in layer.split(" : ") if name in packages]
+    assert listed == [name for layer in layers for name in re.split(" [:|] ", layer) if name in packages]
 
 
 def test_each_step_of_a_sweep_names_a_function_in_the_linked_file() -> None:
