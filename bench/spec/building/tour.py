@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import replace
-from math import inf
+from math import ceil, inf
 
 from protocols.family import Family
 
@@ -19,6 +19,8 @@ from ..trial_options import TrialOptions
 
 RATE, OTHER_RATE = 100.0, 50.0
 """Requests per second: of registers, and of other kinds of workload."""
+MOST_OPEN = 300
+"""Requests that may pile up during one failover. Each can hold a connection, and thousands of those swamp a server."""
 CLIENTS = 96
 """Of so many, some still ask a leader that has been deposed."""
 KEYS, SKEW = 5000, 1.0
@@ -49,9 +51,9 @@ def toured(options: TrialOptions, subject: Subject, nodes: int) -> tuple[TrialOp
     if unit < SHORTEST_UNIT:
         least = -(-length * SHORTEST_UNIT // max(1, unit) // 10**9)
         raise UsageError(f"--duration {exact_duration(length)} is too short for --torture: at least {least}s")
-    options = options.over(_load(options, family))
     # A client that gives up sooner never hears what a leader tells it on stepping down.
     patience_s = min(system.failover_s(settings), unit / 1e9)
+    options = options.over(_load(options, family, patience_s))
     if _of_registers(options, family) and TIMEOUT not in params and getattr(settings, TIMEOUT, inf) < patience_s:
         options = replace(options, param=(*options.param, (TIMEOUT, float(f"{patience_s:.6g}"))))
     # The delay must not be what keeps the trial off a cluster.
@@ -68,10 +70,11 @@ def _of_registers(options: TrialOptions, family: Family) -> bool:
     return family.kind == REGISTER and options.workload in (None, REGISTER)
 
 
-def _load(options: TrialOptions, family: Family) -> TrialOptions:
+def _load(options: TrialOptions, family: Family, patience_s: float) -> TrialOptions:
     """The tour's load, without what the user's options would contradict."""
     registers = _of_registers(options, family)
-    load = TrialOptions(rate=None if options.threads is not None else RATE if registers else OTHER_RATE)
+    rate = min(RATE, float(ceil(MOST_OPEN / max(patience_s, 1)))) if registers else OTHER_RATE
+    load = TrialOptions(rate=None if options.threads is not None else rate)
     if not registers:
         return load
     own_keys = options.given().keys() & {"keys", "distribution", "skew", "zipf", "conflict_share", "key_draw"}
