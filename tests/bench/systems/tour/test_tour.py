@@ -102,6 +102,12 @@ def test_clients_wait_for_a_failover_unless_they_have_another_timeout(tmp_path: 
     assert timeout(0.5) is None  # the default of 1 s is longer
 
 
+@pytest.mark.parametrize(("failover_s", "rate"), [(1, 100), (3, 100), (10, 30), (20, 15)])
+def test_at_most_300_requests_pile_up_during_a_failover(tmp_path: Path, failover_s: int, rate: int) -> None:
+    file = files.write(tmp_path, f"failover_s={failover_s}", name=f"slow{failover_s}")
+    assert bench.make_trial(file.name, torture=True).workload.rate == rate
+
+
 def test_a_duration_in_which_no_server_could_restart_is_refused() -> None:
     with pytest.raises(UsageError, match="too short for --torture: at least 6s"):
         etcd(duration=1)
