@@ -37,7 +37,7 @@ def test_what_a_study_cannot_take_is_refused(script, system, settings, said, tmp
     Path("negative.csv").write_text("time,stall_ms\n1,20\n2,-5\n")
     study = load(ROOT / "experiments" / f"{script}.py")
     with pytest.raises(UsageError, match=re.escape(said)):
-        check(resolve(study, TuneOptions(settings.split(), system=system)))
+        check(resolve(study, TuneOptions(settings=settings.split(), system=system)))
 
 
 def test_the_round_trip_of_an_even_network_counts_on_no_other():

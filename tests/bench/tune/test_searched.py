@@ -67,7 +67,7 @@ def test_the_parameter_of_a_script_can_be_wanted_too() -> None:
         ("stall=1s..2s", "stall", "write 'lowest stall' or 'highest stall'"),
         ("stall=1s..2s", "stall >= 1s", "limit it by its range"),
         ("stall=1s..2s", "highest stal", "did you mean 'stall'.{,90}$"),
-        ("stall=short..long", "highest stall", "'short' is not a duration"),
+        ("stall=short..long", "highest stall", "is not a range of two numbers or two times"),
         ("stall=1s,2s pre_vote=true,false", "highest stall, then lowest pre_vote", "not single numbers"),
     ],
 )

@@ -168,7 +168,8 @@ def test_a_short_table_of_stalls_that_rules_out_everything_says_what_to_do(tmp_p
     rates = {"breakages": Rate("breakages", "month", rides_out=lambda x: x)}
     study = study_of(settings={"stall_s": 0.1}, constraints=[], rates=rates, candidates=2, looks=(2,), confirm=2)
     study = replace(study, function=stalled)
-    options = TuneOptions([f"stall={table}"], out=tmp_path / "out", jobs=1, plain=True, want="breakages <= 1/month")
+    want = "breakages <= 1/month"
+    options = TuneOptions(settings=[f"stall={table}"], out=tmp_path / "out", jobs=1, plain=True, want=want)
     text = "\n".join(tune(study, options)[0].answer)
     assert "Stalls were measured for 8.00 s" in text and "stall=300ms" in text
 
