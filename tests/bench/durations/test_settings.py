@@ -77,7 +77,7 @@ def test_the_report_of_a_study_says_what_was_read_also_after_resuming():
         confirm=2,
     )
     for settings in (["stall=own.csv"], []):
-        studies.execute(study, studies.TuneOptions(settings, jobs=1, out=Path("out")))
+        studies.execute(study, studies.TuneOptions(settings=settings, jobs=1, out=Path("out")))
     assert READ.removeprefix("read ") in Path("out/report.html").read_text()
 
 
@@ -90,7 +90,7 @@ def test_a_dry_run_says_what_was_read(capsys):
 def test_a_study_says_what_was_read_and_estimates_rates_from_it(capsys, monkeypatch):
     monkeypatch.setattr(dryrun, "told", lambda *_: "")  # the estimate of the time runs trials
     Path("ping.csv").write_text("time,rtt_ms\n0,2\n1,4\n")
-    options = studies.TuneOptions(["stall=own.csv", "network=ping.csv"], dry_run=True)
+    options = studies.TuneOptions(settings=["stall=own.csv", "network=ping.csv"], dry_run=True)
     studies.execute(load(ELECTION), options)
     assert capsys.readouterr().out.startswith(f"{READ}; stall_s is the longest\nread ping.csv: one-way delays of")
     stalls = studies.resolve(load(ELECTION), options).stalls
@@ -99,7 +99,7 @@ def test_a_study_says_what_was_read_and_estimates_rates_from_it(capsys, monkeypa
 
 def test_without_times_a_study_invents_no_rate():
     Path("list.txt").write_text("20ms\n300ms\n")
-    options = studies.TuneOptions(["stall=list.txt"], want="needless_elections <= 1/month")
+    options = studies.TuneOptions(settings=["stall=list.txt"], want="needless_elections <= 1/month")
     study = studies.resolve(load(ELECTION), options)
     assert study.stalls.assumed and study.stalls.longest == (0.3,)
 

@@ -7,7 +7,8 @@ import pytest
 from bench.errors import UsageError
 from bench.results.grid import expand, override, split
 from bench.sweep import Sweep
-from bench.tune import Study
+from bench.tune import Study, TuneOptions
+from bench.tune.options import resolve
 
 
 @pytest.mark.parametrize(
@@ -61,7 +62,7 @@ def test_every_kind_of_axis_takes_a_range():
     sweep = Sweep.of("raft", axes, fault="slow-link n1 by {delay} at 1s for 1s")
     assert sweep.grid == {"nodes": [3, 5], "election_timeout_s": [0.5, 1.0], "delay_s": [0.001, 0.002]}
     assert override({"ttl_s": [1.0]}, ["ttl_s=250ms..1s:x2"]) == {"ttl_s": [0.25, 0.5, 1.0]}
-    study = Study.of("raft", {"max_entries": "1..4:x2"}, across={"keys": "range(1,3)"})
+    study = resolve(Study.of("raft", {"max_entries": "1..4:x2"}, across={"keys": "range(1,3)"}), TuneOptions())
     assert (study.parameters["max_entries"].values, study.across) == ((1, 2, 4), [{"keys": 1}, {"keys": 2}])
 
 

@@ -13,7 +13,6 @@ from click.testing import CliRunner
 
 import bench
 from bench.cli import main
-from bench.cli.plot import sweep_of
 from bench.errors import UsageError
 from bench.report.plotting.courses import suitable_step
 from bench.report.plotting.draw import caption_of
@@ -21,6 +20,7 @@ from bench.report.plotting.paper import paper_figure
 from bench.report.plotting.published import PublishedPlot
 from bench.report.plotting.request import Request, requested
 from bench.report.plotting.styling import Styling
+from bench.report.sources import load_joined
 from bench.results.store import Search
 from bench.trial import Bias, Latency
 from bench.trial.capacity import Capacity
@@ -32,7 +32,7 @@ from .test_plotting import PROTOCOLS, changed, grid, legend
 def sweep(words: str, folder: Path) -> Any:
     done = CliRunner().invoke(main, ["sweep", *words.split(), "--runtime", "sim", "--jobs", "1", "--out", str(folder)])
     assert done.exit_code == 0, done.output
-    return sweep_of([folder])
+    return load_joined([folder])
 
 
 def test_bars_have_the_mean_in_the_unit_of_their_label() -> None:
