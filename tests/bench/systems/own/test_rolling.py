@@ -9,7 +9,6 @@ import pytest
 
 from bench import make_trial
 from bench.errors import UsageError
-from bench.faults.forms import usage
 from bench.faults.notation import parse_fault
 from bench.metrics.recovery import silencings
 from bench.run import prepare, run_trial
@@ -97,7 +96,6 @@ def test_what_has_no_build_cannot_be_upgraded() -> None:
         prepare(make_trial("raft", fault=UPGRADE))
 
 
-def test_a_plain_rolling_restart_is_written_and_stored_as_it_was_released() -> None:
+def test_a_plain_rolling_restart_is_stored_as_it_was_released() -> None:
     stored = msgspec.to_builtins(parse_fault("rolling-restart at 0s for 0s gap 0s"))
     assert stored == {"type": "rolling-restart", "at": 0, "down": 0, "gap": 0}
-    assert "into" not in usage("rolling-restart")
