@@ -22,6 +22,11 @@ def nobody(port: int) -> str:
     return ""
 
 
+def unsigned(first: bytes) -> str:
+    """The sender of first bytes that name none."""
+    return ""
+
+
 @dataclass(frozen=True)
 class Target:
     """The member behind a port of the proxy; see :meth:`.links.Links.open`. ``client``: the only one that comes."""
@@ -32,6 +37,7 @@ class Target:
     greeting: Callable[[bytes], bytes] = bytes
     patience_s: float = 0.0
     client: str = ""
+    signer: Callable[[bytes], str] = unsigned
 
 
 class Outer(Side):
@@ -41,6 +47,7 @@ class Outer(Side):
         super().__init__()
         self._links, self._target = links, target
         self._spoke = False
+        self._signed = ""
         self._port = 0
         self._began = monotonic_ns()
         self._search: asyncio.Future[str] | None = None
@@ -53,6 +60,8 @@ class Outer(Side):
 
     def data_received(self, data: bytes) -> None:
         """See :class:`asyncio.Protocol`."""
+        if not self._spoke:
+            self._signed = self._target.signer(data)
         super().data_received(data if self._spoke else self._target.greeting(data))
         self._spoke = True
 
@@ -107,7 +116,7 @@ class Outer(Side):
         if self._target.owner is nobody:
             return ""
         waited = self._search is not None  # if it is closed by now, it may be a client that has given up
-        owner = await self._searched()
+        owner = await self._searched() or self._signed
         if not owner and not waited and self._spoke and await self._is_closed():
             self._links.note_unnamed(self._target.member)
         return owner

@@ -26,7 +26,7 @@ from ...runtime.ray.machine.alarm import Alarm
 from ...runtime.ray.machine.hostclock import monotonic_ns
 from ...runtime.ray.orders import LinkTrouble
 from .flows import Flow
-from .joining import Outer, Target
+from .joining import Outer, Target, unsigned
 from .sides import Side, Sink
 
 HOST = "127.0.0.1"
@@ -85,6 +85,7 @@ class Links:
         owner: Callable[[int], str],
         *,
         greeting: Callable[[bytes], bytes] = bytes,
+        signer: Callable[[bytes], str] = unsigned,
         patience_s: float = 0.0,
         beside: str = "",
     ) -> dict[str, int]:
@@ -95,6 +96,7 @@ class Links:
             owner: the member that a port of the loopback belongs to, at its end of a connection.
             greeting: rewrites the first bytes of a member that connects. If they name the port at which it wants to be
                 called back, that has to become its proxy's.
+            signer: the member that those bytes name, if it may hang up before ``owner`` can find its socket.
             patience_s: how long a member may take to listen once another has connected. A proxy cannot refuse a
                 connection, only break it, and not every member retries then.
             beside: another address of the loopback, at which the proxy takes each member's own port.
@@ -103,7 +105,7 @@ class Links:
         for member, port in ports.items():
             listening = socket.create_server((beside, port) if beside else (HOST, 0))
             found[member] = listening.getsockname()[1]
-            await self._listen(listening, Target(member, (HOST, port), owner, greeting, patience_s))
+            await self._listen(listening, Target(member, (HOST, port), owner, greeting, patience_s, signer=signer))
         return found
 
     def complete(self) -> None:

@@ -10,7 +10,7 @@ from ...errors import UsageError
 from ...network.latency import Latency
 from ...network.spec import Network
 from ...runtime.ray.machine.alarm import Alarm
-from .joining import Target
+from .joining import Target, unsigned
 from .links import HOST, Links, Pair
 
 if TYPE_CHECKING:
@@ -33,13 +33,14 @@ class SpanningLinks(Links):
         owner: Callable[[int], str],
         *,
         greeting: Callable[[bytes], bytes] = bytes,
+        signer: Callable[[bytes], str] = unsigned,
         patience_s: float = 0.0,
         beside: str = "",
     ) -> dict[str, int]:
         """See :class:`.links.Links`. The relays know the owners themselves, and listen from :meth:`complete` on."""
         advertised = dict(ports if beside else zip(ports, self._machines.reserve_everywhere(len(ports)), strict=True))
         for member, port in ports.items():
-            target = Target(member, (HOST, port), greeting=greeting, patience_s=patience_s)
+            target = Target(member, (HOST, port), greeting=greeting, patience_s=patience_s, signer=signer)
             self._proxies[beside or HOST, advertised[member]] = target
         return advertised
 

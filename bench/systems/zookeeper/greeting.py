@@ -24,3 +24,9 @@ def greeting(first: bytes, ports: Sequence[int]) -> bytes:
 def with_advertised(advertised: Sequence[Mapping[str, int]], label: str, first: bytes) -> bytes:
     """The same, with the port that each member advertises under that label."""
     return greeting(first, [each[label] for each in advertised])
+
+
+def sender(names: Sequence[str], first: bytes) -> str:
+    """The name of the member that sent these first bytes. If it has the lower number, it has hung up at once."""
+    _, number, _ = _greeting.unpack_from(first)
+    return names[int(number) - 1]

@@ -19,7 +19,7 @@ from ..declared.defaults import DefaultFloat, DefaultInt
 from ..declared.settings import LockSettings
 from ..locks.holders import LOCK_ALLOWS, Library, lock_promises
 from .client import ZooKeeperClient
-from .greeting import with_advertised
+from .greeting import sender, with_advertised
 from .program import ELECTION, PEER, ZOOKEEPER, server_id, status
 
 if TYPE_CHECKING:
@@ -111,7 +111,8 @@ class ZooKeeperCluster(Cluster[ZooKeeperSettings]):
         if label == PEER:
             return (await links.open(ports, owner, patience_s=LEADS_S))[member.name]
         rewrite = partial(with_advertised, [each.advertised for each in self.of(SERVER)], ELECTION)
-        return (await links.open(ports, owner, greeting=rewrite))[member.name]
+        signer = partial(sender, [each.name for each in self.of(SERVER)])
+        return (await links.open(ports, owner, greeting=rewrite, signer=signer))[member.name]
 
     async def _zxids(self, modes: str) -> dict[Member, int]:
         """The last transaction that each member in one of these modes has seen: its number begins with the epoch."""

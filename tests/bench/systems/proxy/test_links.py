@@ -177,6 +177,23 @@ def test_each_link_has_its_own_delay() -> None:
     asyncio.run(run())
 
 
+def test_a_sender_that_is_gone_but_named_itself_crosses_its_own_link() -> None:
+    async def run() -> None:
+        links = Links(Alarm(asyncio.get_running_loop()), Constant(0), 1)
+        heard: asyncio.Queue[asyncio.StreamReader] = asyncio.Queue()
+        server = await asyncio.start_server(lambda reader, writer: heard.put_nowait(reader), HOST, 0)
+        ports = await links.open({"n2": server.sockets[0].getsockname()[1]}, lambda port: "", signer=bytes.decode)
+        for _ in range(MOST_UNNAMED + 1):
+            with socket.create_connection((HOST, ports["n2"])) as sender:
+                sender.sendall(b"n1")
+            assert await (await heard.get()).read() == b"n1"
+        assert links.carried == {("n1", "n2")}
+        links.close()
+        server.close()
+
+    asyncio.run(run())
+
+
 @pytest.mark.parametrize(("gone", "noted"), [(MOST_UNNAMED, False), (MOST_UNNAMED + 1, True)])
 def test_senders_that_are_gone_before_they_are_named_are_noted(gone: int, noted: bool) -> None:
     """A client has no name either, but stays for its answer."""
