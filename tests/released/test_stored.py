@@ -20,11 +20,14 @@ import bench
 from bench.cli import main
 from bench.results.answer import Answer
 from bench.results.store import Description
+from bench.results.stored_trials import read_result
 from bench.runtime import calibration
 from bench.sweep import SweepResult, summarize
 
 STORED = Path(__file__).with_name("stored")
 TYPES = {"trial.json": bench.Trial, "result.json": bench.Result, "sweep.json": Description, "answer.json": Answer}
+REPLACED = ("time_series=", "bias.generator_cpu=", "saturation=null")
+"""Two fields that are read into their successors, and that of a former search for capacity which was not used."""
 RUNS = {  # The exit code of bench check, and some of its output.
     "c21b84f/sim-run": (0, "117 operations", "linearizable: valid"),
     "c21b84f/violation": (1, "43 operations", "election_safety: invalid"),
@@ -69,7 +72,16 @@ def test_every_field_is_read_with_its_value(name: str) -> None:
     assert files
     for file in files:
         read = msgspec.json.encode(msgspec.json.decode(file.read_bytes(), type=TYPES[name]))
-        assert not set(fields(json.loads(file.read_bytes()))) - set(fields(json.loads(read))), file
+        lost = set(fields(json.loads(file.read_bytes()))) - set(fields(json.loads(read)))
+        assert {each for each in lost if not each.startswith(REPLACED)} == set(), file
+
+
+def test_replaced_fields_are_read_into_their_successors() -> None:
+    file = STORED / "fe76420" / "redis-run" / "result.json"
+    stored = json.loads(file.read_bytes())
+    whole_seconds = stored["time_series"][: int(stored["duration_s"])]
+    assert whole_seconds and list(read_result(file).timeline.ok) == [ok for _, ok, _ in whole_seconds]
+    assert list(read_result(file).bias.generator_cpus) == [stored["bias"]["generator_cpu"]]
 
 
 @pytest.mark.parametrize("run", RUNS)

@@ -27,7 +27,7 @@ def outcome_of(trial, /, verdict="valid", **changes):
         "throughput_ops_s": 617.0,
         "latency_s": Latency(p50=0.001, p90=0.002, p99=0.0153, p999=0.1, max=0.2),
         "unavailable_s": 0.35,
-        "unavailable_resolution_s": 0.012,
+        "unavailable_range_s": (0.338, 0.35),
         "recovery_s": Recovery(detect=0.2, elect=0.01, commit=0.002),
         "messages": Messages(server=100, client=200),
         "messages_per_operation": 0.081,

@@ -54,7 +54,7 @@ def test_a_run_is_summed_up(bench, runs):
         "1,234 ok, 1 fail, 2 info",
         "617 ops/s",
         "p50 1ms  p90 2ms  p99 15.3ms  p99.9 100ms  max 200ms",
-        "350ms (resolution 12ms): detect 200ms, elect 10ms, commit 2ms",
+        "350ms (338ms to 350ms): detect 200ms, elect 10ms, commit 2ms",
         "0.081 between servers per operation (100 server, 200 client)",
         "valid: linearizable, liveness",
         HASH,
@@ -162,7 +162,7 @@ def test_what_is_beyond_what_was_observed_is_said_in_words(bench, runs):
         "p50 1ms  p90 2ms; p99, p99.9, max, mean beyond what was observed "
         "(4.30% of the operations were not acknowledged)" in shown
     )
-    assert "350ms or more: it had not recovered when the load ended (resolution 12ms)" in shown
+    assert "350ms or more: it had not recovered when the load ended" in shown
     runs.answer = lambda trial: outcome_of(trial, latency_s=Latency(censored=1.0))
     printed = bench("run", "raft", "--no-store").stdout
     assert "p50, p90, p99, p99.9, max, mean beyond what was observed (100.00%" in printed

@@ -136,4 +136,4 @@ FAULTS = {
 
 @pytest.mark.parametrize("name", FAULTS)
 def test_a_fault_is_found(name: str) -> None:
-    assert sees(Fault("balance", *FAULTS[name]), problem), "the fuzzing does not see it"
+    assert sees(Fault("logs.balance", *FAULTS[name]), problem), "the fuzzing does not see it"

@@ -273,4 +273,6 @@ FAULTS = {
 @pytest.mark.representatives(3)
 @pytest.mark.parametrize("name", FAULTS)
 def test_a_fault_is_found(name: str) -> None:
-    assert sees(Fault(*FAULTS[name]), lambda seed: problem(seed, Counter())), "the fuzzing does not see it"
+    module, *edit = FAULTS[name]
+    fault = Fault(f"logs.{module}", *edit)
+    assert sees(fault, lambda seed: problem(seed, Counter())), "the fuzzing does not see it"

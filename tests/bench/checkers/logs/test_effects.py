@@ -147,4 +147,4 @@ FAULTS = {
 
 @pytest.mark.parametrize("name", FAULTS)
 def test_a_fault_is_found(name: str) -> None:
-    assert sees(Fault("effects", *FAULTS[name]), problem), "the fuzzing does not see it"
+    assert sees(Fault("logs.effects", *FAULTS[name]), problem), "the fuzzing does not see it"

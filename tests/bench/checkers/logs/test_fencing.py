@@ -195,4 +195,4 @@ FAULTS = {
 @pytest.mark.representatives(3)
 @pytest.mark.parametrize("name", FAULTS)
 def test_a_fault_is_found(name: str) -> None:
-    assert sees(Fault("fencing", *FAULTS[name]), problem), "the fuzzing does not see it"
+    assert sees(Fault("logs.fencing", *FAULTS[name]), problem), "the fuzzing does not see it"

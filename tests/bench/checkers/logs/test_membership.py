@@ -192,4 +192,4 @@ FAULTS = {
 @pytest.mark.representatives(3)
 @pytest.mark.parametrize("name", FAULTS)
 def test_a_fault_is_found(name: str) -> None:
-    assert sees(Fault("membership", *FAULTS[name]), problem), "the fuzzing does not see it"
+    assert sees(Fault("logs.membership", *FAULTS[name]), problem), "the fuzzing does not see it"

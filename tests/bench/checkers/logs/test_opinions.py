@@ -158,4 +158,4 @@ FAULTS = {
 
 @pytest.mark.parametrize("name", FAULTS)
 def test_a_fault_is_found(name: str) -> None:
-    assert sees(Fault("opinions", *FAULTS[name]), problem), "the fuzzing does not see it"
+    assert sees(Fault("logs.opinions", *FAULTS[name]), problem), "the fuzzing does not see it"

@@ -90,7 +90,7 @@ class Obedient(Node):
 
 @pytest.fixture(autouse=True)
 def toy(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(stage_module, "load_family", lambda *names: replace(null, client=Obedient))
+    monkeypatch.setattr(stage_module, "hosted_family", lambda trial: replace(null, client=Obedient))
     monkeypatch.setattr(stage_module, "build_configs", lambda *arguments: (None, None))
 
 

@@ -113,7 +113,7 @@ FAMILY = SimpleNamespace(server=Counter, client=Counter, functions=("read",), le
 
 @pytest.fixture(autouse=True)
 def toy(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(stage_module, "load_family", lambda *names: FAMILY)
+    monkeypatch.setattr(stage_module, "hosted_family", lambda trial: FAMILY)
     monkeypatch.setattr(stage_module, "build_configs", lambda *arguments: (None, None))
 
 

@@ -47,7 +47,7 @@ class Keeper(Node):
 @pytest.fixture(autouse=True)
 def keepers(monkeypatch: pytest.MonkeyPatch) -> None:
     family = SimpleNamespace(server=Keeper, client=Keeper, functions=("read",), leader=None, lies=(), applied=None)
-    monkeypatch.setattr(stage_module, "load_family", lambda *names: family)
+    monkeypatch.setattr(stage_module, "hosted_family", lambda trial: family)
     monkeypatch.setattr(stage_module, "build_configs", lambda *arguments: (None, None))
 
 
