@@ -26,4 +26,4 @@ def test_a_harmless_fault_changes_nothing_where_requests_retry_or_conflict(numbe
 def test_few_draws_break_a_law() -> None:
     """At most the 6% that docs/accuracy.md states. It also says which kinds remain."""
     broken = [lines for number in range(5000, 5300) if (lines := breaches(number))]
-    assert len(broken) <= 18, "\n".join(line for lines in broken for line in lines)
+    assert len(broken) <= 17, "\n".join(line for lines in broken for line in lines)
