@@ -196,7 +196,7 @@ def shaped(history: Read | Events, model: str | Model, path: Path | str = "histo
         history = operations_of(history)
     if chosen.name == "none":
         return history
-    if not isinstance(history, Transactions):
+    if not isinstance(history, Transactions) and not chosen.as_written:
         history = told_apart(history)
     if chosen.kind == "plug-in" and not isinstance(history, Transactions):
         history = by_key(history)

@@ -50,6 +50,7 @@ class Model:
         by_client: whether it needs to know which client did what.
         weaker: the model for the same operations where they only have to be eventually consistent.
         aliases: other names that mean it, such as those of Maelstrom's workloads.
+        as_written: whether it takes names and values as the file has them, because it is the user's own.
     """
 
     name: str
@@ -67,6 +68,7 @@ class Model:
     by_client: bool = False
     weaker: str = ""
     aliases: tuple[str, ...] = ()
+    as_written: bool = False
 
 
 def _check(place: str, **fixed: Any) -> Callable[..., Verdict]:
@@ -279,7 +281,8 @@ def of_object(declared: SequentialModel) -> Model:
         return msgspec.structs.replace(check(history, declared, budget_s), examined=answered)
 
     about = "linearizable: a user's own object"
-    return Model(f"{declared.name} (own)", about, "object", "operations", check=linearizable, keyed=declared.keyed)
+    name = f"{declared.name} (own)"
+    return Model(name, about, "object", "operations", check=linearizable, keyed=declared.keyed, as_written=True)
 
 
 def model_named(name: str | Model) -> Model:

@@ -46,7 +46,7 @@ a table with a mean and a maximum in each row; their tail is an assumption. A ta
 as ``db1 (ms)``, and the hosts are then mixed. If answers and losses take turns at irregular times, each line is a
 change between up and down, and each down begins an outage.
 
-Where each ping of one host has its time (``ping -D``, ``fping -D``, a column ``time``), the trace is replayed in its
+Where each ping of one host has its time (``-D``, ``date``, ``ts``, a column ``time``), the trace is replayed in its
 order: a message takes what was measured when it is sent, counted from the beginning of the load, on every link alike.
 Past its end the trace begins anew. Lost pings in a row, more than chance explains, are an outage of all links. All
 seeds meet the same trace; ``--trace-order shifted`` lets the seed draw where it begins, and ``worst`` begins at the

@@ -78,7 +78,7 @@ def check(name: str, request: Request, note: Callable[[str], None]) -> Outcome:
     with _without_collector():
         recorded = read(
             path, request.format, encoding=request.encoding, time_unit=request.time_unit, packed=True,
-            lock_value=request.lock_value,
+            lock_value=request.lock_value, as_written=isinstance(model, Model) and model.as_written,
         )  # fmt: skip
     for each in recorded.notes:
         note(each)

@@ -28,10 +28,10 @@ _PYTHON = Page(
     "From Python",
     {
         "bench": "run_trial Run make_trial run_sweep run_study load plot explain load_history check_history ask "
-        "review_files",
+        "history_frame review_files",
         "bench.run": "open_session",
-        "bench.sweep": "Sweep SweepResult Threshold Conclusion summarize ranking Model overlay",
-        "bench.tune": "Study Real Whole Choice Searched Objective Constraint Default",
+        "bench.sweep": "Sweep SweepResult Threshold Precision Conclusion summarize ranking Model overlay",
+        "bench.tune": "Study Real Whole Choice Searched Objective Constraint Default main",
         "bench.checkers.object.models": "custom",
         "bench.stats": "interval",
         "bench.theory.pbs": "Wars predict",
@@ -45,6 +45,7 @@ _TRIALS = Page(
     "Trials and results",
     {
         "bench.trial": "Trial ServiceTimes Result",
+        "bench.trial.record": "RunRecord",
         "bench.trial.presets": "closed_loop open_loop leader_crash",
         "bench.trial.figures": "Operations Latency Stage Sustained FaultRecovery",
         "bench.workload.spec": "Workload Call",

@@ -52,6 +52,8 @@ def _heading(name: str, value: Any) -> str:
         if not issubclass(value, msgspec.Struct):
             return f"class {name}"
         fields = [_field(value, each) for each in value.__struct_fields__]
+        if (positional := len(value.__match_args__)) < len(fields):
+            fields.insert(positional, "*")
         return f"{name}({', '.join(fields)})"
     signature = inspect.signature(value)
     parameters = [each.replace(annotation=inspect.Parameter.empty) for each in signature.parameters.values()]

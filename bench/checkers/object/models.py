@@ -56,8 +56,10 @@ def custom(step: StepFunction, initial: Hashable, *, name: str = "custom", keyed
     Args:
         step: a pure function of a state and an operation. It returns the next state, or None if the operation cannot
             have ended as it did in that state. An operation has ``function``, ``argument``, ``result`` and
-            ``process``. If it was not answered, its result is ``bench.history.operations.MISSING``, and the search
-            tries it both as done and as not done. Operations that failed are left out.
+            ``process``, as the file has them. In a table, a cell is a whole number, a truth value, text or None, and
+            without a column ``result`` the value is both. If an operation was not answered, its result is
+            ``bench.history.operations.MISSING``, and the search tries it both as done and as not done.
+            Operations that failed are left out.
         initial: the state before all operations. States are hashable, and never None.
         name: for messages.
         keyed: whether each key is an object of its own.

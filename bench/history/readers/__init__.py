@@ -101,17 +101,19 @@ def read(
     time_unit: str | None = None,
     packed: bool = False,
     lock_value: str | None = None,
+    as_written: bool = False,
 ) -> Recorded:
     """Read a history.
 
     Args:
         path: a file, which may be compressed; or the folder of a Jepsen or Maelstrom run, or of an etcd report.
         format: one of :data:`FORMATS`; None: guessed from the content.
-        encoding: of its text; None: UTF-8, or what its first bytes say.
+        encoding: of its text; None: detected.
         time_unit: of its times: ns, us, ms or s; None: ns, or as the names of its columns say.
         packed: where it is possible, keep the operations in columns (:mod:`..packed`) and not in a list. For a long
             history this takes a fraction of the time and the memory.
         lock_value: whether the bare value of a lock call is the lock's ``name`` or its ``owner``; None: inferred.
+        as_written: keep the names of functions and all answers, and do not translate them for our models.
 
     Raises:
         UsageError: there is no such file or format, or it is not a history in that format.
@@ -131,6 +133,7 @@ def read(
             notes += [] if inside == found else [f"read from {inside}"]
             found = inside
         source = Source(found, encoding, time_unit, lock_value)
+        source.as_written, packed = as_written, packed and not as_written
         if found.is_dir() and folders.clients(found):
             if format not in (None, "etcd-report", "operations"):
                 raise UsageError(f"{found} is a report of etcd's robustness tests, and not in the format {format}")

@@ -54,10 +54,12 @@ class Paired:
     Args:
         path: of the source, for messages.
         by_time: their times put them in this order, so that those at one instant are concurrent; else no two are.
+        as_written: whether an answer is a result also if it is nil or repeats the argument.
     """
 
-    def __init__(self, path: Path, *, by_time: bool = False) -> None:
+    def __init__(self, path: Path, *, by_time: bool = False, as_written: bool = False) -> None:
         self.path = path
+        self._as_written = as_written
         self._by_time = by_time
         self._rows: list[list[Any]] = []  # process, life, function, key, argument, result, begin, end, outcome, line
         self._open: dict[int, list[Any]] = {}
@@ -139,7 +141,8 @@ class Paired:
         if outcome != OK and result != row[4] and _is_of_log(result):
             self._extra.setdefault(row[9], {})["unconfirmed"] = result
         if outcome == OK:
-            if function in OBSERVING or (result is not None and (result != row[4] or _differ(result, row[4]))):
+            is_news = result is not None and (result != row[4] or _differ(result, row[4]))
+            if self._as_written or function in OBSERVING or is_news:
                 row[5] = result
         elif outcome == FAIL:
             # What a failed compare-and-set saw, if it says so: it is not the pair it was given, nor why it failed.

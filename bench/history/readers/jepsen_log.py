@@ -151,7 +151,7 @@ def _lines(source: Source) -> Iterator[tuple[int, str]]:
 class _Log:
     def __init__(self, source: Source, *, by_time: bool) -> None:
         self.source = source
-        self.paired = Paired(source.path, by_time=by_time)
+        self.paired = Paired(source.path, by_time=by_time, as_written=source.as_written)
         self._begun: dict[int, int] = {}
         """Process -> line of its last invocation."""
         self._refused: set[int] = set()

@@ -204,9 +204,7 @@ def calls(source: Source, records: list[tuple[int, Fields]]) -> list[Operation]:
     Raises:
         UsageError: one is none.
     """
-    _name_status(records)
-    answers.gather(source, records, calls=True)
-    of_log = messages.is_log(records)
+    of_log = _interpret(source, records, calls=True)
     set_aside(records)
     functions = {names.function(str(fields.get("function"))) for _, fields in records}
     if of_log:
@@ -239,7 +237,7 @@ def calls(source: Source, records: list[tuple[int, Fields]]) -> list[Operation]:
         _read_error(fields)
         function, argument, result = _asked(source, line, fields, has_result, of_log)
         outcome = INFO if end is None else _outcome(source, line, function, fields)
-        if function == "cas" and not isinstance(result, bool):
+        if function == "cas" and not isinstance(result, bool) and not source.as_written:
             if result in (None, ""):
                 result = MISSING  # the empty field of an answer that has one for reads
             elif result == 0 and argument[0] != 0 and outcome == OK:
@@ -256,6 +254,15 @@ def calls(source: Source, records: list[tuple[int, Fields]]) -> list[Operation]:
     if not any(fields.get("exact") for _, fields in records):
         note_short(source, times)
     return operations
+
+
+def _interpret(source: Source, records: list[tuple[int, Fields]], *, calls: bool) -> bool:
+    """Move statuses and the answers of locks to their fields, and return whether the records are those of a log."""
+    if source.as_written:
+        return False
+    _name_status(records)
+    answers.gather(source, records, calls=calls)
+    return messages.is_log(records)
 
 
 def _is_padded(value: Any) -> bool:
@@ -303,8 +310,10 @@ def _asked(source: Source, line: int, fields: Fields, has_result: bool, of_log: 
     if not isinstance(name, str) or not name:
         what = "it does not say what was done" if name in (None, "") else f"its function is {shown(name)}"
         source.refuse(line, f"{what}: write its name, such as read, write, cas, get or put")
-    function = messages.function(name, of_log)
     value, result = fields.get("value"), fields.get("result", MISSING)
+    if source.as_written:
+        return name, value, fields.get("result") if has_result else value
+    function = messages.function(name, of_log)
     if function in ASKS:
         return function, None, result if has_result else value
     if function == "cas":
@@ -377,9 +386,7 @@ def _events(source: Source, roles: Roles, rows: Iterator[tuple[int, dict[str, An
     """A table with a row for each event."""
     records = [(number, fields_of(source, number, row, roles)) for number, row in rows]
     recording = Recording(source, in_ns=source.in_seconds or any(fields.get("exact") for _, fields in records))
-    _name_status(records)
-    answers.gather(source, records, calls=False)
-    of_log = messages.is_log(records)
+    of_log = _interpret(source, records, calls=False)
     if of_log:
         messages.name_columns(records)
     has_result = any("result" in fields for _, fields in records)
@@ -392,7 +399,7 @@ def _events(source: Source, roles: Roles, rows: Iterator[tuple[int, dict[str, An
             words = f"its type is {shown(fields.get('type'))!r} (allowed: invoke, ok, fail, info)"
             source.refuse(number, f"{words}; or give each operation a row with its start and its end")
         name, process, index = fields.get("function"), fields.get("process"), fields.get("index")
-        function = None if name is None else messages.function(str(name), of_log)
+        function = None if name is None else str(name) if source.as_written else messages.function(str(name), of_log)
         if function == "cas" and fields.get("expected") is not None:
             fields["value"] = (fields["expected"], fields.get("new", fields.get("value")))
         if kind == "ok" and word != "ok":  # a call that returns may return an error

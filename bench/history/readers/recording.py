@@ -109,9 +109,9 @@ class Recording:
             processes = numbered(self.source, [line.process for _, _, line in self._events if line.process != -1])
             self._events = [(number, processes.get(line.process, -1), line) for number, _, line in self._events]
         events, by_time = self._ordered()
-        paired = Paired(self.source.path, by_time=by_time)
+        paired = Paired(self.source.path, by_time=by_time, as_written=self.source.as_written)
         for number, process, line in events:
-            function = function_of(line)
+            function = line.f and line.f.removeprefix(":") if self.source.as_written else function_of(line)
             value, time = line.value, line.time
             assert time is None or isinstance(time, int)
             if line.type == "invoke":
@@ -182,8 +182,9 @@ def finished(source: Source, operations: list[Operation]) -> list[Operation]:
     Raises:
         UsageError: a number was read as text, or text as a number.
     """
-    operations = as_locks(source, [_declined(each) for each in lifted(operations)])
-    refuse_other_types(source, operations)
+    if not source.as_written:
+        operations = as_locks(source, [_declined(each) for each in lifted(operations)])
+        refuse_other_types(source, operations)
     unread = dict.fromkeys(name for each in operations for name, _ in each.extra)
     if left := [repr(shown(name)) for name in unread if names.plain(name) not in names.MARKS | names.OWN]:
         source.notes.append(f"not understood, and left out: {', '.join(left[:20])}{', ...' if left[20:] else ''}")

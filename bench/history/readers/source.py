@@ -38,6 +38,7 @@ class Source(TextFile):
         may_be_keys: columns that were left out, and may say which object something was done to.
         lock_value: one of :data:`LOCK_VALUES`; None if nobody said.
         has_locks: whether it was read as a history of locks.
+        as_written: whether operations keep the file's names and answers, because no model of ours will judge them.
         readings: the other ways to read it.
         notes: a sentence each about what was not as expected, and how it was read.
     """
@@ -61,5 +62,6 @@ class Source(TextFile):
         self.may_be_keys: tuple[str, ...] = ()
         self.lock_value = lock_value
         self.has_locks = False
+        self.as_written = False
         self.readings: list[Reading] = []
         self.notes: list[str] = []

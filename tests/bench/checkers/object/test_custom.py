@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from pathlib import Path
 
 import pandas as pd
@@ -40,6 +41,41 @@ def saved(folder: Path, rows: str) -> Path:
 def test_a_third_permit_needs_one_given_back(tmp_path: Path, name: str, rows: str, keyed: bool, verdict: str) -> None:
     found = bench.check_history(saved(tmp_path, rows), custom(semaphore, 2, name=name, keyed=keyed))
     assert [each.verdict for each in found] == [verdict]
+
+
+TABLE = (
+    "client,op,{columns},start_ms,end_ms\n1,deposit,10,,0,1\n1,dec,5,5,2,3\n1,tryLock,,false,4,5\n1,balance,,999,6,7\n"
+)
+CALLS = [("deposit", 10, None), ("dec", 5, 5), ("tryLock", None, False), ("balance", None, 999)]
+EVENTS = [
+    {"process": 0, "type": kind, "f": function, "value": value}
+    for function, argument, result in CALLS
+    for kind, value in (("invoke", argument), ("ok", result))
+]
+ROWS = [
+    {"client": 1, "op": function, "argument": argument, "result": result, "start_ms": 2 * at, "end_ms": 2 * at + 1}
+    for at, (function, argument, result) in enumerate(CALLS)
+]
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        TABLE.format(columns="argument,result"),
+        TABLE.format(columns="input,output"),
+        "\n".join(map(json.dumps, EVENTS)),
+        json.dumps(ROWS),
+    ],
+)
+def test_the_step_function_gets_names_and_answers_as_they_were_written(tmp_path: Path, text: str) -> None:
+    def expect(done: int, operation: Operation) -> int | None:
+        return done + 1 if (operation.function, operation.argument, operation.result) == CALLS[done] else None
+
+    file = tmp_path / "history"
+    file.write_text(text)
+    assert bench.check_history(file, custom(expect, 0))[0].verdict == "valid"
+    file.write_text(text.replace("999", "5"))
+    assert bench.check_history(file, custom(expect, 0))[0].verdict == "invalid"
 
 
 def test_the_history_of_a_run_is_judged_by_the_step_function() -> None:
