@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from ..faults.nemesis import CUT, MOST_LOSS
 from ..faults.spec import LossyLink
-from ..network.congestion import longest_back_off
+from ..network.congestion import LONGEST_TIMEOUT, longest_back_off
 from ..network.spec import highest_loss
 from . import Trial
 
@@ -20,3 +20,8 @@ def repair_time(trial: Trial) -> int:
     # A timeout that has doubled throughout the loss is about as long as that was, and lost acknowledgements add to it.
     after_faults = min(longest_back_off(max((loss for loss, _ in episodes), default=0)), 2 * lossy)
     return max(after_faults, longest_back_off(highest_loss(trial.network)))
+
+
+def may_stall(trial: Trial) -> bool:
+    """Whether its reliable links lose so much for good that their back-off can outlast any wait of the run."""
+    return bool(trial.network.reliable) and longest_back_off(highest_loss(trial.network)) == LONGEST_TIMEOUT

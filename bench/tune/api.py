@@ -98,7 +98,10 @@ class Tuning:
         self.header = msgspec.structs.replace(self.header, version=measuring.identity)
         self._save(self.header)  # a study that is killed has no later chance to say which trials are its own
         if log.kept:
-            self.progress.note(f"resuming {log.folder}: {were(len(log.kept), 'trial')} already run")
+            reused = len(log.of_version(measuring.identity))
+            others = len(log.kept) - reused
+            unused = f"; {others:,} of other code versions are not reused" * bool(others)
+            self.progress.note(f"resuming {log.folder}: {were(reused, 'trial')} already run{unused}")
         try:
             result = self._conclude(measuring)
         except KeyboardInterrupt:

@@ -18,8 +18,10 @@ from bench.network import Constant
 from bench.network.delivered import Tally
 from bench.network.ordering import Path
 from bench.network.reliable import Stream
+from bench.network.spec import Network
 from bench.run import run_trial
-from bench.trial import Result
+from bench.runtime.phases import liveness_verdict
+from bench.trial import Result, Trial
 from bench.trial.repairs import repair_time
 from tests.calibration.systems import SIMULATED
 from tests.calibration.tcp import Clock, Load, modelled
@@ -173,3 +175,13 @@ def test_a_back_off_that_outlasts_the_default_deadline_is_no_violation(protocol:
     trial = bench.make_trial(protocol, fault="lossy-link servers by 0.7 at 1s for 15s", **options)
     assert run_trial(trial)[0].verdict != "invalid"
     assert run_trial(msgspec.structs.replace(trial, default_liveness=None))[0].verdict == "invalid"
+
+
+@pytest.mark.parametrize(
+    ("reliable", "loss", "verdict"), [(True, 0.35, "invalid"), (True, 0.36, "unknown"), (False, 0.5, "invalid")]
+)
+def test_a_stall_that_the_back_off_explains_is_no_violation(reliable: bool, loss: float, verdict: str) -> None:
+    """Ten losses in a row double 200 ms beyond two minutes, and 0.36 ** 9 is just above one in 10,000."""
+    trial = Trial(protocol="ring", network=Network(loss=loss, reliable=reliable))
+    assert liveness_verdict(trial, "8 of 8 clients were not served").verdict == verdict
+    assert liveness_verdict(trial, "").verdict == "valid"
