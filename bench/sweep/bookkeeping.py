@@ -25,7 +25,7 @@ from ..trial.remedies import round_trips
 from ..units import plural
 from .generators import with_added
 from .plan import CellJob
-from .preparing import default_folder
+from .preparing import new_folder
 from .progress import Board, Progress
 
 
@@ -51,7 +51,7 @@ class Bookkeeping:
         self._make_cell = at
         self.options = options
         self.code = code
-        self.folder = RunFolder(options.out or default_folder(description.name))
+        self.folder = RunFolder(options.out or new_folder(description.name))
         self.searches = is_search(description.command, (cell.point for cell in cells))
         if self.searches:
             description = msgspec.structs.replace(description, metric=CAPACITY, searches=())

@@ -43,6 +43,7 @@ from ..units import plural
 from .bookkeeping import Bookkeeping
 from .capacity import Probed, Searching
 from .plan import CellJob, Fixed, UntilNarrow
+from .preparing import release_if_empty
 from .progress import Board, Progress, make_progress
 from .race import Judge, Race
 
@@ -116,6 +117,8 @@ class Phases(Bookkeeping):
                 address, or one of its machines cannot run the code.
         """
         with loading.unchanging(), ExitStack() as stack:
+            if self.options.out is None:
+                stack.callback(release_if_empty, self.folder.path)
             loading.hold(self.bundle.texts)
             programs.expect(self.bundle.programs)
             stack.callback(self._close_executor)

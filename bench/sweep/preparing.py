@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import itertools
+import os
 import time
 from collections.abc import Sequence
+from contextlib import suppress
 from datetime import datetime
 from pathlib import Path
 
@@ -37,6 +40,29 @@ def stated_by(cells: Sequence[Cell]) -> list[str]:
 def default_folder(name: str) -> Path:
     """``runs/NAME-DATE-TIME`` in the current folder."""
     return Path("runs") / f"{name}-{datetime.now():%Y%m%d-%H%M%S}"
+
+
+def new_folder(name: str) -> Path:
+    """Create the default folder of a run. If another run of the same second has it, ``-2``, ``-3`` ... is appended.
+
+    Creating it is what reserves it, also against other processes. If it cannot be created, the first write says why.
+    """
+    base = default_folder(name)
+    for number in itertools.count(1):
+        folder = base if number == 1 else Path(f"{base}-{number}")
+        try:
+            folder.mkdir(parents=True)
+        except OSError:
+            if os.path.lexists(folder):
+                continue
+        break
+    return folder
+
+
+def release_if_empty(folder: Path) -> None:
+    """Remove a new folder whose run was refused before it wrote anything."""
+    with suppress(OSError):
+        folder.rmdir()
 
 
 def script_name(path: Path) -> str:

@@ -25,7 +25,7 @@ from ..results.lock import alone
 from ..results.store import RunFolder
 from ..spec.study_options import TuneOptions
 from ..sweep.phases import stopped_before_report
-from ..sweep.preparing import default_folder, typed_name
+from ..sweep.preparing import new_folder, typed_name
 from ..sweep.race import BUDGET_S
 from ..units import listed, plural, were
 from . import advice, feasibility, racing, stability, steps
@@ -64,7 +64,7 @@ class Tuning:
     def __init__(self, study: Study, options: TuneOptions, script: str = "", progress: Progress | None = None) -> None:
         self.study = study
         self.options = options
-        self.folder = options.out or default_folder(study.name)
+        self.folder = options.out or new_folder(study.name)
         self.script = script
         self.began = time.monotonic() if options.began is None else options.began
         self._progress = progress

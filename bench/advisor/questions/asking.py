@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import itertools
 import math
 import sys
 import time
@@ -23,7 +22,7 @@ from ...results.answer import ANSWER, Answer, Given
 from ...results.files import check_ours, has_content
 from ...results.single_runs import is_run
 from ...results.terminal import wrapped_text
-from ...sweep.preparing import default_folder
+from ...sweep.preparing import new_folder
 from . import catalog, wording
 from .safety import Assessment
 from .situation import StandIn, read
@@ -161,10 +160,8 @@ def _create(name: str, given: tuple[Given, ...], out: Path | None) -> tuple[Path
         and ((before := load(out)).question, before.inputs) != (name, given)
     ):
         raise UsageError(f"{out} holds the answer for other inputs: give another folder with --out")
-    base = default_folder(name)
-    unused = (Path(f"{base}{f'-{number}' * (number > 1)}") for number in itertools.count(1))
-    folder = out or next(each for each in unused if not each.exists())
-    new = not folder.exists()
+    folder = out or new_folder(name)
+    new = out is None or not out.exists()
     try:
         folder.mkdir(parents=True, exist_ok=True)
     except OSError as error:
