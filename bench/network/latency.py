@@ -182,6 +182,27 @@ def mean_of(latency: Latency) -> float:
     raise TypeError(f"not a latency: {latency!r}")
 
 
+def out_of_range(latency: Latency) -> str:
+    """Which field of a distribution is out of range, and what is allowed; empty if none is. Parts are not examined."""
+    match latency:
+        case Mixture(parts):
+            weights = [weight for weight, _ in parts]
+            valid = abs(sum(weights) - 1) <= 1e-9 and min(weights) >= 0
+            return "" if valid else f"its weights must sum to 1, and none may be negative, but they are {weights}"
+        case Empirical(samples, loss):
+            if not samples or min(samples) < 0:
+                return f"samples has {min(samples, default='no delay')}: give one or more delays of at least 0"
+            return "" if 0 <= loss <= 1 else f"loss={loss} is out of range: a probability from 0 to 1"
+        case Uniform(low, high) if high < low:
+            return f"its upper bound is below its lower bound: high={high} ns must be at least low={low} ns"
+        case Pareto(_, alpha) if alpha <= 0:
+            return f"alpha={alpha:g} is out of range: above 0"
+    for field, value in msgspec.structs.asdict(latency).items():
+        if not 0 <= value < math.inf:
+            return f"{field}={value} is out of range: at least 0, and finite"
+    return ""
+
+
 # --- the notation ---------------------------------------------------------------------------------------------------
 
 _FORMS = {
@@ -221,7 +242,10 @@ def parse_latency(text: str) -> Latency:
         raise unknown_name("latency distribution", name, _FORMS)
     arguments = [part.strip() for part in _split(body)]
     try:
-        return _build(name, arguments)
+        latency = _build(name, arguments)
+        if wrong := out_of_range(latency):
+            raise UsageError(wrong)
+        return latency
     except (ValueError, IndexError, UsageError) as error:
         reason = f" ({error})" if isinstance(error, UsageError) else ""
         raise UsageError(f"latency {text!r} is malformed: write {_FORMS[name]}{reason}") from None
@@ -244,25 +268,17 @@ def _build(name: str, arguments: list[str]) -> Latency:
         raise UsageError(f"it takes {expected} argument{'s' if expected > 1 else ''}, not {len(arguments)}")
     if name == "mix":
         pairs = [part.split(":", 1) for part in arguments]
-        parts = tuple((float(weight), parse_latency(inner)) for weight, inner in pairs)
-        if abs(sum(weight for weight, _ in parts) - 1) > 1e-9 or any(weight < 0 for weight, _ in parts):
-            raise UsageError("its weights must sum to 1")
-        return Mixture(parts)
+        return Mixture(tuple((float(weight), parse_latency(inner)) for weight, inner in pairs))
     first = parse_duration(arguments[0])
     if name == "constant":
         return Constant(first)
     if name == "exponential":
         return Exponential(first)
     if name == "uniform":
-        high = parse_duration(arguments[1])
-        if high < first:
-            raise UsageError("its upper bound is below its lower bound")
-        return Uniform(first, high)
+        return Uniform(first, parse_duration(arguments[1]))
     if name == "normal":
         return Normal(first, parse_duration(arguments[1]))
     number = float(arguments[1])
-    if not math.isfinite(number) or number < 0 or (name == "pareto" and number == 0):
-        raise UsageError(f"{arguments[1]} is out of range")
     return Lognormal(first, number) if name == "lognormal" else Pareto(first, number)
 
 

@@ -123,7 +123,7 @@ def _value(given: Any) -> Any:
 
 def _shown(name: str, given: Any) -> str:
     if name == FAULT:
-        return Fault().show(given)
+        return Fault().show(Fault().read(given, name))
     option = option_of(name)
     # Text stays as it is, except that of regions, whose commas would read as those between values.
     if option and not option.type.labels_itself and (not isinstance(given, str) or isinstance(option.type, Regions)):

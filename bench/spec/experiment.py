@@ -88,7 +88,8 @@ class Experiment:
         """The faults that were given as objects, by the text that labels them."""
         whole = self.axes[FAULT].given if FAULT in self.axes else ()
         given = (*self.options.fault, *(() if isinstance(whole, str) else whole))
-        return {Fault().show(Fault().read(each, FAULT)): each for each in given if not isinstance(each, str)}
+        objects = (Fault().read(each, FAULT) for each in given if not isinstance(each, str))
+        return {Fault().show(each): each for each in objects}
 
     @cached_property
     def faults(self) -> FaultAxes:

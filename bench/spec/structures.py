@@ -30,6 +30,12 @@ def fingerprint(value: Any) -> str:
     return f"{type(value).__name__}({xxhash.xxh32_hexdigest(msgspec.json.encode(value, order='deterministic'))})"
 
 
+def _checked(given: Any, name: str) -> Any:
+    from .objects import checked
+
+    return checked(given, name)
+
+
 def _is_text(given: Any) -> bool:
     return isinstance(given, str | os.PathLike)
 
@@ -50,7 +56,7 @@ class Delay(Type):
         from ..network.measured import file_of
 
         if isinstance(given, Latency):
-            return given
+            return _checked(given, name)
         if isinstance(given, str):
             return given if file_of(given) else parse_latency(given)
         if isinstance(given, os.PathLike):
@@ -82,7 +88,7 @@ class NameOrObject(Type):
             return str(given)
         if not isinstance(given, self._class()):
             raise invalid(name, given, self.takes)
-        return given
+        return _checked(given, name)
 
     def show(self, value: Any) -> str:
         """See :meth:`.scalars.Type.show`."""
@@ -207,7 +213,7 @@ class Fault(Type):
 
         if not isinstance(given, str | AnyFault):
             raise invalid(name, given, self.takes)
-        return given
+        return given if isinstance(given, str) else _checked(given, name)
 
     def show(self, value: Any) -> str:
         """See :meth:`.scalars.Type.show`."""
@@ -227,7 +233,7 @@ class RandomFaults(Type):
         from ..faults.spec import Nemesis
 
         if isinstance(given, Nemesis):
-            return given
+            return _checked(given, name)
         if given is False or given == NONE:
             return False
         if given is True or given == GENERAL:

@@ -19,6 +19,7 @@ from ..runtime.calibration import Calibration, Service
 from ..spec.axes import axes_from
 from ..spec.keywords import check_axes, separated, title, variants_from
 from ..spec.layers import Spec, protocols_from
+from ..spec.objects import checked
 from ..spec.sweep_options import Options
 from ..spec.trial_options import of_cells
 from ..stats.looks import Precision
@@ -180,7 +181,8 @@ class Sweep:
             UsageError: an argument is invalid.
         """
         own = {key: options.pop(key) for key in list(options) if _is_field(key, options[key])}
-        service = options.pop("service") if isinstance(options.get("service"), ServiceTimes) else None
+        has_times = isinstance(options.get("service"), ServiceTimes)
+        service = checked(options.pop("service"), "service") if has_times else None
         of_script = Options.read({"want": want, "show": show, "decide": decide, "note": note}, as_flags=False)
         trials, running = separated(options, Options, (each.name for each in fields(Sweep)))
         check_axes("grid", axes := axes_from("grid", grid))
