@@ -57,7 +57,7 @@ def run_study(
     Raises:
         UsageError: the study, a value or an option is invalid.
     """
-    from .spec.axes import Axis, axes_from
+    from .spec.axes import axes_from
     from .spec.keywords import of_call
     from .spec.layers import Spec
     from .sweep.preparing import script_name, typed_name
@@ -65,15 +65,17 @@ def run_study(
     from .tune.described import settled
     from .tune.exports import write_report
     from .tune.scripts import study_named
+    from .tune.study import Study, searched_axis
 
     how = {name: options.pop(name) for name in _SEARCH if name in options}
     how |= {"want": want, "runtime": runtime, "address": address, "out": out, "wait": wait, "floor": floor}
     running = TuneOptions.read({**how, "decide": decide, "budget": budget, "plain": True})
-    trials = of_call(options, _SEARCH)
+    protocols = study.spec and study.spec.protocols if isinstance(study, Study) else study
+    trials = of_call(options, _SEARCH, protocols)
     names = study if isinstance(study, Sequence) and not isinstance(study, str) else [study]
     declared, script = study_named(names, trials)
     running = replace(running, script="" if script is None else typed_name(script))
-    given = Spec(running, (), trials, axes_from("values", values, Axis.searched), axes_from("across", across))
+    given = Spec(running, (), trials, axes_from("values", values, searched_axis), axes_from("across", across))
     result, folder = tune(*settled(declared, given), "" if script is None else script_name(script))
     if result.finished:
         write_report(result, folder)

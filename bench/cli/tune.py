@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any
 
 import click
 
-from ..options import command_start, joined_values, verb, with_options
+from ..options import command_start, joined_values, option, verb, with_options
 from ..spec.command_lines import study_parameters, study_spec
 from ..spec.running import SEARCH, SIZE, WHAT, WHERE
 from ..spec.trial_options import FAULTS
@@ -100,12 +101,16 @@ SHORT = short_help.ShortHelp(
 @verb("tune", HELP, first=(WHAT, FAULTS, SIZE, SEARCH, WHERE), details=DETAILS)
 @click.argument("study", required=False, metavar="[STUDY | PROTOCOL...]")
 @click.argument("settings", nargs=-1, metavar="[NAME=VALUES]...")
-@click.option("-h", is_flag=True, is_eager=True, expose_value=False, callback=SHORT.show, help=short_help.HELP)
+@option("Other", "-h", "short_help", is_flag=True, help=f"{short_help.HELP} After a study, the same as --help.")
+@option("Other", "--help", "show_help", is_flag=True, help="Show this message, or describe the study.")
 def command(study: str | None, settings: tuple[str, ...], **found: Any) -> int:
     """List, or hand over to the study."""
     from . import listing
 
     words = () if study is None else joined_values([study, *settings])
+    if found["show_help"] or found["short_help"]:
+        click.echo(_help(words, in_full=found["show_help"]))
+        return 0
     if found["bin"] and (not words or "=" in words[0]):
         words = ("program", *words)
     if not words:
@@ -118,3 +123,17 @@ def command(study: str | None, settings: tuple[str, ...], **found: Any) -> int:
     given = study_spec(found, [word for word in words[1:] if "=" in word])
     declared, path = study_named([words[0], *(word for word in words[1:] if "=" not in word)], given.options)
     return launch(declared, replace(given, running=replace(given.running, began=command_start())), path)
+
+
+def _help(words: Sequence[str], *, in_full: bool) -> str:
+    """The help of the study that the words name, or else that of the verb."""
+    if names := [word for word in words if "=" not in word]:
+        from ..spec.trial_options import TrialOptions
+        from ..tune.command import help_of
+        from ..tune.scripts import study_named
+
+        declared, path = study_named(names, TrialOptions())
+        if path is not None:
+            return help_of(declared, f"bench tune {names[0]}")
+    context = click.get_current_context()
+    return context.get_help() if in_full else SHORT.text(context)

@@ -4,16 +4,20 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection, Iterable, Mapping, Sequence
+from itertools import pairwise
 from typing import Any
 
 from ..errors import UsageError, unknown_name
 from ..units import NS_PER, exact_duration, nanoseconds, parse_duration, seconds
 from .forms import FORMS
 from .targets import SHAPES
+from .values import DELAY, OFFSET, SMALL, START, TIME
 
 FAULT, NONE = "fault", "none"
 """The axis whose values are whole faults, and its value for a trial without one."""
 _OF_LINKS = ("cut", "slow-link", "lossy-link")
+_TIMES = (START, TIME, SMALL, OFFSET, DELAY)
+_ALWAYS_TIMES = ("at", "for", "every", "until")
 _PLACEHOLDER = re.compile(r"\{([A-Za-z]\w*)\}", re.ASCII)
 _TIME = re.compile(rf"([+-]?)(\d*\.?\d+(?:{'|'.join(NS_PER)}))")
 _NUMBER = re.compile(r"(-?\d*\.?\d+(?:e-?\d+)?)(?:x|ppm)?")
@@ -31,6 +35,24 @@ def placeholders(faults: Iterable[str]) -> list[str]:
             raise UsageError(f"fault {text!r} has a malformed placeholder: write a name in braces, as in {{delay}}")
         names += _PLACEHOLDER.findall(text)
     return list(dict.fromkeys(names))
+
+
+def placeholders_of_times(faults: Iterable[str]) -> set[str]:
+    """The placeholders that stand for a whole time. Those with ``_s`` are left out, because their numbers are seconds.
+
+    >>> sorted(placeholders_of_times(["slow-link {who} by {d} at {t} for {n}ms", "slow-node n1 by {factor} at 1s"]))
+    ['d', 't']
+    """
+    found = set()
+    for text in faults:
+        keywords = set(_ALWAYS_TIMES)
+        for before, word in pairwise(["", *text.replace(",", " ").split()]):
+            if word in FORMS:
+                own = {keyword for keyword, (_, value) in FORMS[word].keywords.items() if value in _TIMES}
+                keywords = own.union(_ALWAYS_TIMES)
+            elif before in keywords and (match := _PLACEHOLDER.fullmatch(word)):
+                found.add(match[1])
+    return {name for name in found if not name.endswith("_s")}
 
 
 def fills(axis: str, names: Collection[str]) -> bool:

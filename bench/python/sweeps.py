@@ -6,6 +6,8 @@ from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from ..errors import UsageError
+
 if TYPE_CHECKING:
     from protocols.family import Family
 
@@ -62,6 +64,7 @@ def run_sweep(
     from ..spec.axes import axes_from
     from ..spec.keywords import of_call, variants_from
     from ..spec.layers import Spec
+    from ..spec.trial_options import of_cells
     from ..sweep import Options, Sweep
     from ..sweep.described import settled
     from ..sweep.loading import load, of_protocols, script_named
@@ -70,7 +73,12 @@ def run_sweep(
     how: dict[str, Any] = {"seeds": seeds, "live": live, "jobs": jobs, "out": out, "address": address, "wait": wait}
     how |= {"precision": precision, "runtime": runtime, "want": want, "evidence_mb": evidence_mb, "floor": floor}
     running = Options.read({**how, "decide": decide, "budget": budget, "plain": True})
-    given = Spec(running, (), of_call(options, ["seeds"]), axes_from("grid", grid), variants=variants_from(variants))
+    for name in options:
+        if name not in of_cells() and name in (*Options.keywords(), *Sweep.__dataclass_fields__):
+            raise _not_for_a_call(name)
+    protocols = sweep.spec and sweep.spec.protocols if isinstance(sweep, Sweep) else sweep
+    trials = of_call(options, [*how, "decide", "budget", "variants"], protocols)
+    given = Spec(running, (), trials, axes_from("grid", grid), variants=variants_from(variants))
     script = ""
     if isinstance(sweep, str | Path) and (path := script_named([sweep], given)) is not None:
         script, sweep = path.stem, load(path)
@@ -82,3 +90,13 @@ def run_sweep(
         given = replace(given, options=replace(given.options, fault=(NONE,)))
     sweep, asked = settled(sweep, given)
     return sweep.run(asked, script)
+
+
+def _not_for_a_call(name: str) -> UsageError:
+    """The error for a keyword that belongs to the declaration of a sweep, or to its command."""
+    from ..sweep import Options
+
+    option = Options.keywords().get(name)
+    if option is not None and option.one_run:
+        return UsageError(f"{name} is not for run_sweep: give {option.flag} to the command bench sweep")
+    return UsageError(f"{name} is not for run_sweep: declare it with the sweep, as in Sweep.of(..., {name}=...)")

@@ -92,11 +92,11 @@ def make_trial(protocol: str | Path | Family, **options: Any) -> Trial:
     Raises:
         UsageError: an option or its value does not exist; the nearest is named.
     """
+    from ..spec.keywords import of_trial
     from ..spec.resolving import trial_of
     from ..subject import protocol_of
 
-    name = protocol_of(protocol)
-    return trial_of(replace(TrialOptions.read(options), protocol=name), "describe")
+    return trial_of(of_trial(options, protocol_of(protocol)), "describe")
 
 
 def run_trial(
@@ -132,6 +132,7 @@ def run_trial(
         HarnessError: the harness failed.
     """
     from ..run import run_trial as run
+    from ..spec.keywords import of_trial
     from ..spec.resolving import trial_of
     from ..subject import protocol_of
     from ..trial import Trial
@@ -151,8 +152,7 @@ def run_trial(
         raise UsageError("allow_remote and credentials belong to connect: give that too")
     elif isinstance(protocol, str):
         # A real system gets the defaults of bench run, unless a runtime is given.
-        given = replace(TrialOptions.read(options), protocol=protocol)
-        trial = trial_of(given, "describe" if "runtime" in options else "run")
+        trial = trial_of(of_trial(options, protocol), "describe" if "runtime" in options else "run")
     elif options:
         raise UsageError(f"{next(iter(options))} was given beside a trial: put it into the trial")
     else:

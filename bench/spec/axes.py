@@ -16,7 +16,7 @@ from ..results.variables import LOAD
 from ..trial.params import format_value
 from ..trial.presets import axis_preset
 from .declaration import Option, listed_values
-from .scalars import plain
+from .scalars import plain, seconds_with_unit, with_unit
 from .structures import Fault, Regions
 from .trial_options import TrialOptions
 
@@ -53,7 +53,7 @@ class Axis:
             raise UsageError(f"the axis {name} of the grid has no values")
         if name == FAULT and any(isinstance(each, list | tuple) for each in values):
             raise UsageError("each value of the axis fault is one fault: give the faults of all cells as fault=")
-        return cls(tuple(NONE if name == FAULT and each is None else _value(each) for each in values))
+        return cls(tuple(NONE if name == FAULT and each is None else _value(name, each) for each in values))
 
     @classmethod
     def searched(cls, name: str, given: Any) -> Axis:
@@ -66,7 +66,7 @@ class Axis:
             limits.check_depth(given, name)
             if len(given) != 2:
                 raise UsageError(f"{name}={given} is not a range: give (low, high), or a list of choices")
-            return cls(_value(given), ends=True)
+            return cls(_value(name, given), ends=True)
         if isinstance(given := plain(given), list | range):
             given = limits.CANDIDATES.listed(given, f"{name} has too many values")
         return cls.listed(name, given)
@@ -75,6 +75,10 @@ class Axis:
     def is_typed(self) -> bool:
         """Whether it is text, as a command line gives it."""
         return isinstance(self.given, str)
+
+    def with_units(self) -> Axis:
+        """This axis of times, with each number of Python as that many seconds."""
+        return self if isinstance(self.given, str) else Axis(tuple(map(seconds_with_unit, self.given)), self.ends)
 
     def values(self, is_whole: Callable[[str], bool] | None = None) -> list[Any]:
         """The values one by one. ``is_whole`` recognises those that contain a comma, in text."""
@@ -113,11 +117,14 @@ class Axis:
         return (".." if self.ends else ",").join(_shown(name, each) for each in self.given)
 
 
-def _value(given: Any) -> Any:
-    """A value of Python without the types of numpy, and without the last bits that its arithmetic leaves."""
-    given = plain(given)
+def _value(name: str, given: Any) -> Any:
+    """A value of Python without the types of numpy, and without the last bits that its arithmetic leaves.
+
+    The type of an option reads a ``timedelta``. A parameter or a placeholder gets it as text.
+    """
+    given = plain(given) if option_of(name) else with_unit(plain(given))
     if isinstance(given, list | tuple):
-        return tuple(map(_value, given))
+        return tuple(_value(name, each) for each in given)
     return str(given) if isinstance(given, os.PathLike) else tidy(given)
 
 

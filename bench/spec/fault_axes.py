@@ -15,12 +15,22 @@ import msgspec
 from .. import limits
 from ..errors import UsageError
 from ..faults.notation import parse_repeated
-from ..faults.placeholders import FAULT, check_placeholders, faults_at, fills, placeholders, split_faults, typed_axis
+from ..faults.placeholders import (
+    FAULT,
+    check_placeholders,
+    faults_at,
+    fills,
+    placeholders,
+    placeholders_of_times,
+    split_faults,
+    typed_axis,
+)
 from ..faults.repeats import parse_faults
 from ..results.grid import UNUSED, Build, Cell, Point, describe, resolve, split
 from ..results.own import IDENTITY
 from ..subject import subject_of
 from ..trial import Trial
+from .scalars import seconds_with_unit, with_unit
 
 
 def with_faults(build: Build, texts: Sequence[str]) -> Build:
@@ -72,12 +82,14 @@ class FaultAxes:
         names = placeholders([*whole, *faults])
         columns = {name: f"the column {name}" for name in IDENTITY}
         check_placeholders(names, axes, {**columns, FAULT: f"the axis {FAULT}", **taken}, flag)
+        times = placeholders_of_times([*whole, *faults])
         grid: dict[str, list[Any]] = {}
         for name, values in axes.items():
             if name == FAULT:
                 grid[name] = whole
             elif fills(name, names):
-                stored, typed = typed_axis(name, _values(name, values, split))
+                written = seconds_with_unit if name in times else with_unit
+                stored, typed = typed_axis(name, list(map(written, _values(name, values, split))))
                 grid[stored] = typed
         return cls(tuple(faults), resolve(grid))
 

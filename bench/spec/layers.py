@@ -12,7 +12,7 @@ from protocols.family import Family
 
 from ..bundle import families
 from ..errors import UsageError
-from ..faults.placeholders import FAULT, NONE, fills, placeholders
+from ..faults.placeholders import FAULT, NONE, fills, placeholders, placeholders_of_times
 from ..subject import protocol_of
 from .axes import PROTOCOL, Axis, axis_words
 from .declaration import Layer
@@ -22,6 +22,8 @@ from .vocabulary import Vocabulary
 
 How = TypeVar("How", bound=Layer)
 Named = str | Path | Family
+RUN_BY = {"Trial": "run_trial", "Sweep": "run_sweep", "Study": "run_study"}
+"""The function that runs an object of each class. The classes are built on this module, so it only has their names."""
 
 
 @dataclass(frozen=True)
@@ -46,6 +48,15 @@ class Spec(Generic[How]):
     across: Mapping[str, Axis] = field(default_factory=dict)
     variants: tuple[Variant, ...] = ()
 
+    def __post_init__(self) -> None:
+        """Give a unit to the numbers that fill a time in a fault, so that a printed command reads them back."""
+        if not self.axes and not self.across:
+            return
+        times = placeholders_of_times(self._fault_texts)
+        for name in ("axes", "across"):
+            axes = {key: each.with_units() if key in times else each for key, each in getattr(self, name).items()}
+            object.__setattr__(self, name, axes)
+
     def names(self) -> list[str]:
         """The protocols as a command line names them."""
         return [families.typed(each.name) if isinstance(each, Family) else str(each) for each in self.protocols]
@@ -54,6 +65,12 @@ class Spec(Generic[How]):
         """The words of a command line that describe these trials, after the names of the protocols."""
         variants = [word for each in self.variants for word in (FLAG, each.text)]
         return [*variants, *axis_words(self.axes), *self.options.words(), *axis_words(self.across, "--across")]
+
+    def words_in(self, merged: Spec[How]) -> list[str]:
+        """Like :meth:`words`, for a layer whose axes may fill the faults of the script to which it was applied."""
+        axes = {name: merged.axes.get(name, each) for name, each in self.axes.items()}
+        across = {name: merged.across.get(name, each) for name, each in self.across.items()}
+        return replace(self, axes=axes, across=across).words()
 
     def over(self, script: Spec[How]) -> Spec[How]:
         """Apply this layer to a script. What it names replaces what the script says, as an axis or as an option.
@@ -109,9 +126,13 @@ class Spec(Generic[How]):
         return f"param.{self._vocabulary.aliases.get(name, name)}"
 
     @property
-    def _placeholders(self) -> list[str]:
+    def _fault_texts(self) -> list[str]:
         whole = [axes[FAULT].text(FAULT) for axes in (self.axes, self.across) if FAULT in axes]
-        return placeholders([*(each for each in self.options.fault if isinstance(each, str)), *whole])
+        return [*(each for each in self.options.fault if isinstance(each, str)), *whole]
+
+    @property
+    def _placeholders(self) -> list[str]:
+        return placeholders(self._fault_texts)
 
     def _subject_of(self, axis: str) -> str:
         """What an axis varies, under one name for all its spellings."""
@@ -163,5 +184,8 @@ def protocols_from(given: Any) -> tuple[Named, ...]:
     names = tuple(given) if isinstance(given, list | tuple) else (given,)
     for name in names:
         if not isinstance(name, Named):
+            kind = type(name).__name__
+            if kind in RUN_BY:
+                raise UsageError(f"a {kind} was given in place of a protocol: run it with bench.{RUN_BY[kind]}")
             raise UsageError(f"protocols={name!r} is invalid: give a name, a file or a Family, or a list of them")
     return names

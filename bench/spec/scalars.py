@@ -26,6 +26,19 @@ def plain(given: Any) -> Any:
     return given.tolist() if hasattr(given, "tolist") else given
 
 
+def with_unit(given: Any) -> Any:
+    """A ``timedelta`` as text with a unit, also inside a tuple. Any other value stays."""
+    if isinstance(given, tuple):
+        return tuple(map(with_unit, given))
+    return exact_duration(nanoseconds(given.total_seconds())) if isinstance(given, timedelta) else given
+
+
+def seconds_with_unit(given: Any) -> Any:
+    """Like :func:`with_unit`, and a number is seconds. Zero needs no unit."""
+    is_seconds = is_number(given) and given != 0 and math.isfinite(given)
+    return exact_duration(nanoseconds(given)) if is_seconds else with_unit(given)
+
+
 def is_number(value: Any) -> bool:
     """Whether a value is an integer or a float. ``True`` is neither."""
     return isinstance(value, int | float) and not isinstance(value, bool)

@@ -15,7 +15,7 @@ from typing import Any
 
 from ..errors import UsageError
 from ..hidden import hide, hide_parameter
-from .scalars import Choice, Text, Time, Type, invalid, is_number, plain
+from .scalars import Choice, Text, Time, Type, invalid, is_number, plain, with_unit
 
 GENERAL, NONE = "general", "none"
 """The values of ``--nemesis`` for a general mix of faults, and for no random faults."""
@@ -284,8 +284,8 @@ class Parameter(Type):
         else:
             raise invalid(name, given, self.takes)
         if isinstance(value, list | tuple):
-            return key, tuple(map(plain, value))
-        return key, hide_parameter(f"{key}={value}").partition("=")[2] if key == "env" else value
+            return key, with_unit(tuple(map(plain, value)))
+        return key, hide_parameter(f"{key}={value}").partition("=")[2] if key == "env" else with_unit(value)
 
     def show(self, value: tuple[str, Any]) -> str:
         """See :meth:`.scalars.Type.show`."""
@@ -323,12 +323,13 @@ class Folder(Type):
 
 
 class StoredRun(Type):
-    """An earlier run, by its folder or URI, a part of its name, or ``latest``."""
+    """An earlier run, by its folder or URI, or a part of its name. ``latest`` stays: it depends on the sweep."""
 
     metavar = "RUN"
 
     def read(self, given: Any, name: str) -> Path:
         """See :meth:`.scalars.Type.read`."""
-        from ..results.single_runs import locate
+        from ..results.single_runs import LATEST, locate
 
-        return locate(Text().read(given, name))
+        text = Text().read(given, name)
+        return Path(LATEST) if text == LATEST else locate(text)

@@ -4,8 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
+from numbers import Real
 from typing import NamedTuple
 
+from ..declaring import declaring
+from ..errors import UsageError
 from ..results.grid import axis_title
 from ..units import listed, plural
 from .bounds import Limits
@@ -41,6 +44,18 @@ class Threshold:
     at_most: float | None = None
     at_least: float | None = None
     worse_by: float | None = None
+
+    @declaring()
+    def __post_init__(self) -> None:
+        """Refuse a field of another type, which would otherwise fail only after the last trial."""
+        if not isinstance(self.metric, str):
+            raise UsageError(f"metric={self.metric!r} of a Threshold is invalid: give a name, such as 'p99'")
+        for name in ("at_most", "at_least", "worse_by"):
+            if (bound := getattr(self, name)) is not None and not isinstance(bound, Real):
+                raise UsageError(
+                    f"{name}={bound!r} of the Threshold on {self.metric} is invalid: give a number, "
+                    "such as 0.05 for 50 ms or for 5%"
+                )
 
     def unmet_in(self, summary: Summary) -> list[Unmet]:
         """Each cell and runtime that misses it, or whose trials cannot tell."""

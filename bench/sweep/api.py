@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from ..bundle.functions import name_of
+from ..declaring import declaring
 from ..durations import FromFile
 from ..errors import (
     UsageError,
@@ -17,6 +18,7 @@ from ..results.grid import Build, Cell, Point
 from ..results.result import Conclusion, SweepResult
 from ..runtime.calibration import Calibration, Service
 from ..spec.axes import axes_from
+from ..spec.declaration import listed_values
 from ..spec.keywords import check_axes, separated, title, variants_from
 from ..spec.layers import Spec, protocols_from
 from ..spec.objects import checked
@@ -27,6 +29,7 @@ from ..summary.thresholds import Threshold
 from ..trial import Result, ServiceTimes
 from . import expanding, planning, script_command, starting
 from .described import built_from, settled_by
+from .fields import as_lists, check_types
 from .plots import check_plots
 
 if TYPE_CHECKING:
@@ -145,7 +148,15 @@ class Sweep:
     shares: Sequence[str] = ()
     maximised: Sequence[str] = ()
 
+    @declaring()
+    def __post_init__(self) -> None:
+        """Refuse a field of another type. A single value stands for a list of one."""
+        check_types(self)
+        for name, values in as_lists(self).items():
+            object.__setattr__(self, name, values)
+
     @staticmethod
+    @declaring()
     def of(
         protocols: str | Path | Family | Sequence[str | Path | Family] = (),
         grid: Mapping[str, Any] | None = None,
@@ -184,13 +195,13 @@ class Sweep:
         has_times = isinstance(options.get("service"), ServiceTimes)
         service = checked(options.pop("service"), "service") if has_times else None
         of_script = Options.read({"want": want, "show": show, "decide": decide, "note": note}, as_flags=False)
-        trials, running = separated(options, Options, (each.name for each in fields(Sweep)))
+        trials, running = separated(options, Options, (each.name for each in fields(Sweep)), protocols)
         check_axes("grid", axes := axes_from("grid", grid))
         trials, labelled = replace(trials, service=service), variants_from(variants)
         spec = Spec(running, protocols_from(protocols), trials, axes, variants=labelled)
         built = built_from(spec)[0]
         own |= {"want": of_script.want, "show": of_script.show, "decide": of_script.decide, "plots": plots}
-        own |= {"stated": (*own.get("stated", ()), *of_script.notes), **title(name, question)}
+        own |= {"stated": (*listed_values("stated", own.get("stated", ())), *of_script.notes), **title(name, question)}
         sweep = Sweep(**{**DESCRIBED, **{key: built[key] for key in BUILT}, **own}, spec=spec)
         sweep.check()
         check_plots(sweep)

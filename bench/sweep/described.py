@@ -33,6 +33,7 @@ from ..trial.capacity import MAX, RATE
 from ..units import listed
 from . import scripts
 from .capacity import SEARCHES
+from .fields import check_takes_axes
 from .probes import probing
 
 if TYPE_CHECKING:
@@ -52,7 +53,8 @@ def settled(sweep: Sweep, given: Spec[Options]) -> tuple[Sweep, Options]:
         return _with_own_trials(sweep, given)
     spec = given.over(sweep.spec)
     built, runtime = built_from(spec)
-    options = replace(spec.running, runtime=runtime, changes=given.words())
+    check_takes_axes(sweep, built["grid"])
+    options = replace(spec.running, runtime=runtime, changes=given.words_in(spec))
     if not options.script:  # the command that resumes it has to say all that it declares
         options = replace(options, want=options.want or sweep.want, show=(*sweep.show, *options.show))
     built |= {

@@ -34,7 +34,7 @@ from .dryrun import dry_run
 from .explain import refusal
 from .phases import how_to_resume, stopped_before_report
 from .plots import conclusion_of
-from .preparing import typed_name
+from .preparing import baseline_folder, typed_name
 
 if TYPE_CHECKING:
     from .api import Sweep
@@ -57,6 +57,8 @@ def execute(sweep: Sweep, options: Options, script: str = "", path: Path | None 
     """Run a sweep, print its answer and write its report. Return the exit code, which is 130 after Ctrl-C."""
     try:
         sweep, options = settled_by(sweep, options)
+        if options.baseline is not None:
+            options = replace(options, baseline=baseline_folder(options.baseline, sweep.name, options.out))
         echo(options.overrides, sweep.files, sweep.grid)
         if options.dry_run:
             dry_run(sweep, options)

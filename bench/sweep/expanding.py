@@ -19,6 +19,7 @@ from ..results.store import Skipped
 from ..spec.fault_axes import FaultAxes, of_script
 from ..summary.goals import column_in_goal
 from .computed import trial_of
+from .fields import check_takes_axes
 from .plots import check_plots
 from .preparing import check_cells
 from .skipping import skipped_of
@@ -95,6 +96,7 @@ def _cells_without_faults(
     measured = given(others, sweep.files, own)
     grid = override(own, measured.overrides) | measured.files
     check_names(grid, {name: own[name] for name in sweep.named if name in own})
+    check_takes_axes(sweep, grid)
     cells = expand(grid, sweep.trial or trial_of, sweep.where, sweep.enough, sweep.parts, own, refused)
     if sweep.waits is not None:
         cells = [replace(cell, waits=sweep.waits(**cell.point)) for cell in cells]

@@ -20,6 +20,7 @@ from ..provenance import ROOT
 from ..results.files import check_ours
 from ..results.grid import Cell, Point
 from ..results.mirror import shown
+from ..results.single_runs import LATEST, RUNS
 from ..results.spelling import same_words
 from ..results.store import RunFolder
 from ..subject import subject_of
@@ -63,6 +64,25 @@ def release_if_empty(folder: Path) -> None:
     """Remove a new folder whose run was refused before it wrote anything."""
     with suppress(OSError):
         folder.rmdir()
+
+
+def baseline_folder(given: Path, name: str, out: Path | None) -> Path:
+    """The folder that ``--baseline`` means. ``latest`` is the last run of the sweep of this name, other than ``out``.
+
+    Raises:
+        UsageError: there is no such run.
+    """
+    if given != Path(LATEST) or given.exists():
+        return given
+    for file in sorted(RUNS.glob("*/sweep.json"), key=lambda each: each.stat().st_mtime_ns, reverse=True):
+        if out is None or file.parent.resolve() != out.resolve():
+            with suppress(UsageError):  # a damaged folder may be that of any sweep
+                if (before := RunFolder(file.parent).description()) is not None and before.name == name:
+                    return file.parent
+    raise UsageError(
+        f"--baseline {LATEST} finds no earlier run of the sweep {name} in {RUNS}/: "
+        "run it once without --baseline, or give the folder of a run"
+    )
 
 
 def script_name(path: Path) -> str:

@@ -38,13 +38,14 @@ def launch(study: Study, given: Spec[TuneOptions], path: Path | None = None) -> 
     return execute(*settled(study, given), "" if path is None else script_name(path), path)
 
 
-def _help(study: Study, path: Path) -> str:
+def help_of(study: Study, command: str) -> str:
+    """The help of a script: its question, and the options that apply to it. ``command`` is how it was called."""
     takes = f"KEY=VALUE changes a setting: {', '.join(study.settings)}."
     if study.spec is not None:
         takes = "It also takes the values and options of 'bench tune PROTOCOL', which replace the script's own."
     options = options_text([each for each in study_parameters() if study.spec or each.name not in of_cells()])
     question = study.question or settled_by(study, TuneOptions())[0].question
-    return "\n\n".join([f"Usage: python {path} [OPTIONS] [KEY=VALUE]...", question, takes, options])
+    return "\n\n".join([f"Usage: {command} [OPTIONS] [KEY=VALUE]...", question, takes, options])
 
 
 def main(study: Study, argv: Sequence[str] | None = None) -> int:
@@ -54,7 +55,7 @@ def main(study: Study, argv: Sequence[str] | None = None) -> int:
 
     def run() -> int:
         if asks_for_help(words):
-            print(_help(study, path))
+            print(help_of(study, f"python {path}"))
             return 0
         return launch(study, parse_study(words), path)
 

@@ -63,7 +63,8 @@ def settled(study: Study, given: Spec[TuneOptions]) -> tuple[Study, TuneOptions]
     spec = given.over(replace(study.spec, running=script.without([*SIZES, "notes"])))
     built = _built(replace(study, spec=None), spec, script.sampler)
     sizes = {name: value for name, value in script.named().items() if name in SIZES}
-    return replace(built, **sizes, stated=(*built.stated, *script.notes)), replace(spec.running, changes=given.words())
+    options = replace(spec.running, changes=given.words_in(spec))
+    return replace(built, **sizes, stated=(*built.stated, *script.notes)), options
 
 
 def settled_by(study: Study, options: TuneOptions) -> tuple[Study, TuneOptions]:

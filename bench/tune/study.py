@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any, get_args
 
 from .. import limits
 from ..bundle.functions import name_of
+from ..declaring import declaring
 from ..errors import UsageError, unknown_name
 from ..execution.worker import ENTRY, THEN
 from ..results.figure import Figure
@@ -18,9 +19,10 @@ from ..spec.axes import Axis, axes_from
 from ..spec.keywords import check_axes, separated, title
 from ..spec.layers import Spec, protocols_from
 from ..spec.study_options import Sampler, TuneOptions
+from ..spec.trial_options import of_cells
 from ..trial import Result, Trial
 from ..units import nanoseconds
-from .declarations import Choice, Constraint, Default, Objective, Point, Range, Rate, Searched, Whole
+from .declarations import Choice, Constraint, Default, Objective, Point, Range, Rate, Real, Searched, Whole
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -155,6 +157,7 @@ class Study:
     placeholders: Sequence[str] = ()
 
     @staticmethod
+    @declaring()
     def of(
         protocols: str | Path | Family | Sequence[str | Path | Family],
         values: Mapping[str, Any] | None = None,
@@ -181,8 +184,12 @@ class Study:
         Raises:
             UsageError: an argument is invalid.
         """
-        trials, running = separated(options | {"note": note}, TuneOptions, ("across", "note", "name", "question"))
-        axes, conditions = axes_from("values", values, Axis.searched), axes_from("across", across)
+        for keyword in options:
+            if keyword in Study.__dataclass_fields__ and keyword not in (*TuneOptions.keywords(), *of_cells()):
+                raise UsageError(f"{keyword} is not for Study.of, which builds the trials: use Study({keyword}=...)")
+        own = ("across", "note", "name", "question")
+        trials, running = separated(options | {"note": note}, TuneOptions, own, protocols)
+        axes, conditions = axes_from("values", values, searched_axis), axes_from("across", across)
         check_axes("values", axes)
         check_axes("across", conditions)
         spec = Spec(running, protocols_from(protocols), trials, axes, conditions)
@@ -356,6 +363,18 @@ class Study:
             elif not (isinstance(value, int | float) and each.low <= value <= each.high):
                 return False
         return True
+
+
+def searched_axis(name: str, given: Any) -> Axis:
+    """What the study of a protocol searches; see :meth:`bench.spec.axes.Axis.searched`.
+
+    Raises:
+        UsageError: it is invalid, or is a range of a study that makes its own trials.
+    """
+    if isinstance(given, Real | Whole | Choice):
+        meant = list(given.values) if isinstance(given, Choice) else (given.low, given.high)
+        raise UsageError(f"{type(given).__name__} is only for Study(parameters=...): here, write {{{name!r}: {meant}}}")
+    return Axis.searched(name, given)
 
 
 def _check_range(name: str, each: Range) -> None:
