@@ -55,12 +55,12 @@ def left_over(hosts: Hosts) -> list[object]:
 @pytest.mark.slow
 @pytest.mark.parametrize("changes", ["", pytest.param(NOT_ADVERTISED, marks=pytest.mark.long)], ids=["both", "one"])
 def test_a_write_takes_its_hops_and_a_dead_server_refuses(hosts: Hosts, tmp_path: Path, changes: str) -> None:
-    """The primary copies a write to one backup after the other, which makes four hops of 50 ms."""
+    """The primary copies a write to one backup after the other, each over a new connection: eight hops of 20 ms."""
     files.write(tmp_path, changes)
-    load = ("--clients", "1", "--write-share", "1", "--latency", "50ms", "--client-latency", "0", "--duration", "5")
-    found = run(hosts, tmp_path, *load, "--param", "request_timeout_s=3", "--fault", "crash n1 at 4s for 500ms")
+    load = ("--clients", "1", "--write-share", "1", "--latency", "20ms", "--client-latency", "0", "--duration", "7")
+    found = run(hosts, tmp_path, *load, "--param", "request_timeout_s=3", "--fault", "crash n1 at 6s for 500ms")
     assert (found["verdict"], found["server_links"], len(set(found["member_hosts"].values()))) == ("valid", PROXY, 3)
-    assert 0.2 <= found["served_s"]["p50"] < 0.28
+    assert 0.16 <= found["served_s"]["p50"] < 0.24
     assert found["operations"]["fail"] > found["operations"]["info"], "only the write in flight has an unknown outcome"
 
 

@@ -161,7 +161,8 @@ def test_a_violation_names_its_step_and_the_verdict_what_happened(tmp_path: Path
     store.write_text(store.read_text().replace('journal.open("a")', 'open(os.devnull, "a")'))
     code, said = files.bench("run kv.py --nodes 1 --torture --duration 6 --no-store")
     assert code == 1, said
-    assert "the tour's step before it was a restart of all members (at " in said or "step since" in said
+    first_loss = "a power loss" if "--fault 'power-loss" in said else "a restart of all members"  # the first needs root
+    assert f"the tour's step before it was {first_loss} (at " in said or "step since" in said
     assert "INVALID; the tour had 0 changes of leader, 1 pause" in said and "not tried: a snapshot" in said
     assert "--fault 'crash servers at " in said
 
