@@ -124,7 +124,7 @@ class SweepResult:
         return [(cells[point], row) for row in self.rows if (point := _frozen_point(row.point)) in cells]
 
     def frame(self) -> pd.DataFrame:
-        """One row a trial: the axes' values (ranges as tuples), then the figures; times in seconds.
+        """One row a trial: the axes' values (ranges as tuples), then the metrics; times in seconds.
 
         Columns are those of :func:`bench.results.columns.flat` and :func:`bench.results.columns.extra`, with
         ``cell``, the index of the cell, in front. ``hosts`` and ``ran_on`` say where a live trial ran, and ``key``

@@ -1,4 +1,4 @@
-"""Queueing at whoever everything goes through: a leader, a sequencer, a disk.
+"""Queueing at the part that every request passes: a leader, a sequencer or a disk.
 
 M/G/1 after Pollaczek and Khinchine; batches (a server that takes all that waits, as in a group commit) by simulation;
 closed loops by the asymptotic bounds of operational analysis (Lazowska et al. 1984, chapter 5).

@@ -75,7 +75,7 @@ def open_loop(
     kind: str = "",
     **changes: Any,
 ) -> Trial:
-    """So many operations a second arriving at random, and nothing goes wrong.
+    """So many operations per second, arriving at random, and nothing goes wrong.
 
     Args:
         protocol: its name.

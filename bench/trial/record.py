@@ -1,4 +1,4 @@
-"""What a runtime hands back from one run, before anyone judges it. The same in both worlds."""
+"""What a runtime hands back from one run, before anyone judges it. It is the same in every runtime."""
 
 from __future__ import annotations
 

@@ -105,7 +105,7 @@ def ranking(result: SweepResult, metric: str | None = None, q: float = 0.5, runt
 
     Args:
         result: of a sweep.
-        metric: a column of figures; None: the sweep's own.
+        metric: a column of metrics; None: the sweep's own.
         q: which quantile.
         runtime: ``sim`` or ``ray``; None: simulated trials where there are any.
     """

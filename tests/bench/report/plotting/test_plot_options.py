@@ -67,14 +67,14 @@ def test_upright_labels_in_capitals_do_not_overlap(groups: int) -> None:
 
 
 def test_a_line_does_not_pass_through_a_bound() -> None:
-    result = changed(grid(faults=True, nodes=[3, 5, 7]), 0, unavailable_s=0.0, unavailable_resolution_s=0.05)
+    result = changed(grid(faults=True, nodes=[3, 5, 7]), 0, unavailable_s=0.0, unavailable_range_s=(0.0, 0.05))
     figure = bench.plot(result, y="outage")
     assert figure.axes[0].lines[0].get_xdata().tolist() == [5, 7]
     assert legend(figure) == ["upper bound"]
 
 
 def test_the_arrow_of_a_small_bound_has_room_below_zero() -> None:
-    result = changed(grid(faults=True, nodes=[3, 5, 7]), 0, unavailable_s=0.0, unavailable_resolution_s=0.01)
+    result = changed(grid(faults=True, nodes=[3, 5, 7]), 0, unavailable_s=0.0, unavailable_range_s=(0.0, 0.01))
     (axes,) = bench.plot(result, y="outage", y_scale="linear").axes
     low, _ = axes.get_ylim()
     assert low < 0 == min(tick for tick in axes.get_yticks() if tick >= low)
