@@ -7,6 +7,7 @@ import math
 from ...metrics.catalog import LONGEST_OUTAGE, OUTAGE, UNSERVED
 from ...summary import Group, Summary
 from ...summary.cells import point_text
+from ...summary.judging import Outcome
 from ...summary.metrics import measure
 from ...summary.outcomes import outcomes_of
 from ...units import listed
@@ -69,7 +70,7 @@ def _which_outage(summary: Summary) -> list[str]:
 
 def _where_met(summary: Summary, stated: Stated) -> str:
     """With only conditions there is nothing to choose, but a bound holds under some of them."""
-    known = [each for each in summary.decisions if not unresolved.bounds_of(each)]
+    known = [each for each in summary.decisions if each.outcome != Outcome.OPEN and not unresolved.bounds_of(each)]
     met = [point_text(each.conditions) for each in known if each.winner]
     goal = listed([each.text for each in summary.goal.bounds])
     nowhere = "met in no cell." if len(known) == len(summary.decisions) else "not shown to be met in any cell."
@@ -91,8 +92,12 @@ def _alone(group: Group, summary: Summary) -> str:
     said = [f"The result{f' for {group.name}' * bool(group.name)} is: {listed(parts) or 'nothing served'}."]
     said += [f"It {listed(did)}."] * bool(did)
     said += why_unserved(group) if outcomes_of(group.trials).get(UNSERVED) else []
+    goal = listed([each.text for each in summary.goal.bounds])
+    findings = [each for decision in summary.decisions for each in decision.findings.get(group, {}).values()]
     if missed := summary.goal.broken_by(group):
         said.append(f"Your goal is not met: it {what_it_did(group, missed, summary)}.")
     elif summary.goal.bounds and summary.goal_met:
-        said.append(f"Your goal ({listed([each.text for each in summary.goal.bounds])}) is met.")
+        said.append(f"Your goal ({goal}) is met.")
+    elif needed := max((each.needed for each in findings), default=0):
+        said.append(f"It takes at least {needed} trials to show that your goal ({goal}) is met.")
     return " ".join(said)

@@ -87,6 +87,16 @@ def test_a_small_share_is_not_shown_by_a_few_lucky_trials() -> None:
     assert said(10).startswith("Choose nodes 1")
 
 
+@pytest.mark.parametrize("points", [[{"nodes": 3}], [{"loss": 0.0}, {"loss": 0.1}]], ids=["one cell", "conditions"])
+def test_without_a_choice_a_small_share_is_not_called_met_after_few_trials(points: list[dict[str, Any]]) -> None:
+    def said(trials: int) -> str:
+        cells = [(point, cell(n=trials, figures={"bad": 0.0})) for point in points]
+        return answer(swept(cells, want="bad <= 10%", shares=("bad",)))
+
+    assert ("at least 10 trials" if len(points) == 1 else "not shown to be met") in said(9)
+    assert "Your goal (bad <= 10%) is met" in said(10)
+
+
 def test_an_allowed_harm_counts_against_no_setting() -> None:
     cells = cell(0.1, harm=STALE), cell(0.3, harm=FRESH)
     assert answer(by_nodes(*cells, want="outage")).startswith("Choose nodes 2")
