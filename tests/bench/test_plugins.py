@@ -115,7 +115,8 @@ def test_a_system_is_driven_and_judged(run: Run) -> None:
     done = run("run", "my-register", "--duration", "0.3", "--clients", "4", "--keys", "2", "--workload", "register")
     assert done.returncode == 0, done.stdout + done.stderr
     assert "valid: linearizable, liveness" in done.stdout
-    hurt = run("run", "my-register", "--duration", "0.6", "--keys", "2", "--fault", "crash n1 at 300ms for 1ms")
+    # A lost value shows only if its key is read before the next write, which is all but certain for one of 64 keys.
+    hurt = run("run", "my-register", "--duration", "0.6", "--keys", "64", "--fault", "crash n1 at 300ms for 1ms")
     assert hurt.returncode == 1, hurt.stdout + hurt.stderr
     assert "1 fired: crash" in hurt.stdout
     assert "INVALID" in hurt.stdout, "it forgets everything when it is killed"
