@@ -1,4 +1,4 @@
-"""The wires of one host: the hosts of all nodes, the faults on the way to them, and one frame per link and tick.
+"""The wires of one host: the hosts of all nodes, and the faults on the way to them.
 
 Delay, loss and duplication are injected where messages arrive. A cut is injected also where they leave: so a process
 that is stopped before a partition begins and continues after it has ended gets no message across.
@@ -21,17 +21,13 @@ from ....network.spec import latency_between
 from ....trial.programs import runs_program
 from ..links.codec import (
     GONE,
-    MAX_FRAME,
-    PIECE,
     PLAIN,
     BadFrame,
     Decoder,
     Entry,
     Hello,
     Sealed,
-    encode_entries,
     encode_gone,
-    pieces,
     size_received,
 )
 from ..links.inject import Injector, is_plain
@@ -42,10 +38,8 @@ from ..machine.alarm import Alarm
 from ..machine.hostclock import monotonic_ns
 from ..orders import Address, Conditions, LinkTrouble, Peers, Plan
 from .local import (
-    BYTES,
     DISCONNECT,
     DROPPED,
-    FRAMES,
     MESSAGE,
     OVERFLOWED,
     SEALED,
@@ -53,6 +47,7 @@ from .local import (
     TO_SERVERS,
     LocalNode,
 )
+from .outbox import Outbox
 from .routes import Route, Way
 from .tap import LOST, SENT, Tap
 
@@ -120,7 +115,6 @@ class Wires:
         self._numbers = {name: number for number, name in enumerate(self._names)}
         self._servers = frozenset((*plan.servers, *plan.services))
         self._local = {node.number: node for node in nodes.values()}
-        self._scoped = False  # whether a node here has had children
         # No table here has an entry per pair of nodes in advance: a cluster of 1,000 has a million, and uses few.
         serves = not self._servers.isdisjoint(nodes)
         self._routes = {
@@ -137,12 +131,11 @@ class Wires:
         self.busy_at_load_end: Counter[str] = Counter()
         self._inject = False
         self._bandwidth = plan.trial.network.bandwidth
-        self._few = PIECE // plan.trial.workload.value_bytes  # so many messages are encoded without estimating sizes
         self._peers = Peers(0, ())
         self._speakers: dict[str, frozenset[int]] = {}
         self._addresses: dict[str, Address] = {}
         self._conditions = Conditions()
-        self._out: dict[str, list[Any]] = {}
+        self._outbox = Outbox(plan, nodes, self.tap)
         self._mourned: set[tuple[str, int]] = set()
         self._closed = False
 
@@ -202,7 +195,7 @@ class Wires:
 
     def _connect(self, address: Address) -> None:
         self.outbound[address.host] = self._link(self, address)
-        self._out[address.host] = []
+        self._outbox.queues[address.host] = []
         for name in address.nodes:
             self._routes[name].link = address.host
         self._set_ways()
@@ -222,7 +215,7 @@ class Wires:
 
     def _set_ways(self) -> None:
         ways: dict[str, Way] = {
-            name: (route.number, self._out[route.link].append, route.to_server)
+            name: (route.number, self._outbox.queues[route.link].append, route.to_server)
             for name, route in self._routes.items()
             if route.link is not None
         }
@@ -401,13 +394,8 @@ class Wires:
     # --- sending -----------------------------------------------------------------------------------------------------
 
     def take_back(self, client: LocalNode) -> list[tuple[str, Any]]:
-        """Remove a client's messages from the next frames; returns them as (destination, message)."""
-        taken: list[tuple[str, Any]] = []
-        for entries in self._out.values():
-            taken += [(self._names[to], message) for source, to, message in entries if source == client.number]
-            entries[:] = [entry for entry in entries if entry[0] != client.number]
-        client.counters[TO_SERVERS] -= len(taken)
-        return taken
+        """See :meth:`.outbox.Outbox.take_back`."""
+        return self._outbox.take_back(client)
 
     def send(self, node: LocalNode, sends: list[tuple[str, Any]]) -> None:
         """Queue messages of a node; :meth:`flush` sends them."""
@@ -415,7 +403,7 @@ class Wires:
         if node.lie is not None and engine is not None:
             sends = node.lie(sends)
         if engine is None or engine.parental:
-            self._scoped = True
+            self._outbox.scoped = True
         to_servers = nowhere = 0
         for to, message in sends:
             if to in ways:
@@ -453,58 +441,7 @@ class Wires:
 
     def flush(self) -> None:
         """Send one frame per link."""
-        stamp = 0
-        for host, entries in self._out.items():
-            if not entries:
-                continue
-            stamp = stamp or monotonic_ns()
-            self._send(self.outbound[host], stamp, entries)
-            entries.clear()
-
-    def _send(self, link: Link, stamp: int, entries: list[Any]) -> None:
-        """Send what the link has room for. The rest is dropped unencoded, or an overload would stall this process."""
-        if len(entries) <= self._few and link.room == MAX_FRAME:
-            self._send_frame(link, stamp, entries)
-            return
-        for piece, size in pieces(entries):
-            if min(size, MAX_FRAME) <= link.room:  # an estimate alone never keeps a message from an empty link
-                self._send_frame(link, stamp, piece)
-                continue
-            self._count_unsent(link, piece)
-            for fate in (SENT, LOST):
-                if self.tap.on:
-                    self.tap.note(fate, piece)
-
-    def _send_frame(self, link: Link, stamp: int, entries: list[Any]) -> None:
-        """Send messages in one frame, or in several if they are too large for one."""
-        node = self._nodes[self._names[entries[0][0]]]
-        counters = node.counters
-        try:
-            kind, body = encode_entries(entries, self._scoped)
-        except (TypeError, ValueError, OverflowError) as error:  # the protocol's fault: nothing else may suffer
-            node.crashed(f"{node.name}: a message cannot be encoded: {error}")
-            counters[DROPPED] += len(entries)
-            return
-        if len(body) > MAX_FRAME and len(entries) > 1:
-            middle = len(entries) // 2
-            self._send(link, stamp, entries[:middle])
-            self._send(link, stamp, entries[middle:])
-            return
-        left = link.send(kind, stamp, body)
-        if self.tap.on:
-            for fate in (SENT,) if left else (SENT, LOST):
-                self.tap.note_encoded(fate, stamp, len(entries), body)
-        if left:
-            counters[FRAMES] += 1
-            counters[BYTES] += len(body)
-        else:
-            self._count_unsent(link, entries)
-
-    def _count_unsent(self, link: Link, entries: list[Any]) -> None:
-        counters = self._nodes[self._names[entries[0][0]]].counters
-        counters[DROPPED] += len(entries)
-        if link.ready.is_set():
-            counters[OVERFLOWED] += len(entries)
+        self._outbox.flush(self.outbound)
 
     def gone(self, node: LocalNode) -> None:
         """Tell peers that a node here is dead, as they would learn it from the broken streams of a dead process."""

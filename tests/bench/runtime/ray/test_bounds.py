@@ -13,6 +13,7 @@ from bench.network import Constant
 from bench.runtime.ray.links.codec import MAX_FRAME, PIECE, pieces
 from bench.runtime.ray.links.interface import BUFFER_LIMIT
 from bench.runtime.ray.node import local as local_module
+from bench.runtime.ray.node import outbox
 from bench.runtime.ray.node import wires as wires_module
 from bench.runtime.ray.node.local import DROPPED, OVERFLOWED
 from bench.runtime.ray.orders import Conditions, LinkTrouble, NodeTrouble, Peers
@@ -95,7 +96,7 @@ def test_a_host_that_cannot_keep_up_reads_no_more_until_it_has(tmp_path: Path, m
 
 
 def test_more_than_a_frame_holds_goes_in_several(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(wires_module, "MAX_FRAME", 300)
+    monkeypatch.setattr(outbox, "MAX_FRAME", 300)
 
     async def scenario(both: Pair) -> None:
         node, stage = both.local("n1"), both.stage_of("n1")
@@ -114,11 +115,11 @@ def test_more_than_a_frame_holds_goes_in_several(tmp_path: Path, monkeypatch: py
 def test_what_a_full_link_cannot_take_is_never_encoded(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     block, offered, encoded = Block(bytes(256 * 1024)), 1000, []
 
-    def encode(entries: list[Any], scoped: bool, real: Any = wires_module.encode_entries) -> Any:
+    def encode(entries: list[Any], scoped: bool, real: Any = outbox.encode_entries) -> Any:
         encoded.extend(entries)
         return real(entries, scoped)
 
-    monkeypatch.setattr(wires_module, "encode_entries", encode)
+    monkeypatch.setattr(outbox, "encode_entries", encode)
 
     async def scenario(both: Pair) -> None:
         node, stage = both.local("n1"), both.stage_of("n1")
