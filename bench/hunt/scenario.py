@@ -26,7 +26,8 @@ from ..faults.values import format_latency
 from ..network.latency import Constant, Empirical, parse_latency
 from ..subject import protocol_of, subject_of
 from ..trial import Trial
-from ..trial.params import format_value, read_params
+from ..trial.param_values import format_value
+from ..trial.params import read_params
 from ..units import exact_duration, parse_duration
 from ..workload.script import format_call, parse_call
 from .explore.notation import format_step, parse_steps

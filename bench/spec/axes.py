@@ -13,7 +13,7 @@ from ..faults.placeholders import FAULT, NONE
 from ..results.grid import split
 from ..results.spelling import tidy
 from ..results.variables import LOAD
-from ..trial.params import format_value
+from ..trial.param_values import format_value
 from ..trial.presets import axis_preset
 from .declaration import Option, listed_values
 from .scalars import plain, seconds_with_unit, with_unit

@@ -7,16 +7,12 @@ name that both have goes to both. An alias (:attr:`protocols.family.Family.alias
 
 from __future__ import annotations
 
-import enum
 import functools
 import inspect
 import math
-import os
 import re
-import types
 import typing
 from collections.abc import Iterable, Mapping
-from contextlib import suppress
 from typing import Any, Literal, NamedTuple
 
 import msgspec
@@ -26,13 +22,12 @@ from protocols.parameters import PER_TRIAL
 
 from .. import limits
 from ..errors import Refused, UsageError, unknown_name
-from ..units import check_seconds, parse_duration, parse_size, seconds
+from ..units import check_seconds, parse_size
+from .param_values import Unreadable, choices_of, expected, format_value, typed
 
 CLIENT = "client."
 RATIO = 2.0
 """The upper end of a range over its lower end, where the default does not give one."""
-_TRUE = ("true", "on", "yes")
-_FALSE = ("false", "off", "no")
 
 
 class Parameter(NamedTuple):
@@ -97,118 +92,6 @@ def _field(family: Family, name: str) -> _Field:
 # --- from text and values of Python ---------------------------------------------------------------------------------
 
 
-class _Unreadable(ValueError):
-    """The text is not a value of the type."""
-
-
-def _seconds(text: str) -> float:
-    """``0.15`` (seconds) or ``150ms``."""
-    try:
-        return _number(text)
-    except _Unreadable:
-        try:
-            return seconds(parse_duration(text))
-        except (UsageError, OverflowError):
-            raise _Unreadable from None
-
-
-def _number(text: str) -> float:
-    try:
-        number = float(text)
-    except ValueError:
-        raise _Unreadable from None
-    if not math.isfinite(number):
-        raise _Unreadable
-    return number
-
-
-def _truth(text: str) -> bool:
-    if text.lower() in (*_TRUE, *_FALSE):
-        return text.lower() in _TRUE
-    raise _Unreadable
-
-
-def _choices(annotation: Any) -> tuple[Any, ...]:
-    """The values of a Literal or an Enum; empty for other types."""
-    if typing.get_origin(annotation) is Literal:
-        return typing.get_args(annotation)
-    if isinstance(annotation, type) and issubclass(annotation, enum.Enum):
-        return tuple(member.value for member in annotation)
-    return ()
-
-
-def _read(text: str, annotation: Any, in_seconds: bool) -> Any:
-    """A value of the annotated type.
-
-    Raises:
-        _Unreadable: the text is none.
-    """
-    origin, arguments = typing.get_origin(annotation), typing.get_args(annotation)
-    for choice in _choices(annotation):
-        if str(choice) == text:
-            return choice
-    if annotation is bool:
-        return _truth(text)
-    if annotation is int:
-        try:
-            return int(text)
-        except ValueError:
-            raise _Unreadable from None
-    if annotation is float:
-        return _seconds(text) if in_seconds else _number(text)
-    if annotation is str:
-        return text
-    if origin in (types.UnionType, typing.Union):
-        return _read_union(text, arguments, in_seconds)
-    if origin is tuple:
-        if len(arguments) == 2 and arguments[1] is not Ellipsis:
-            parts = text.split("..")
-        else:
-            parts = text.replace("..", ",").split(",") if text else []
-            arguments = (arguments[0],) * len(parts) if arguments[-1] is Ellipsis else arguments
-        if len(parts) != len(arguments):
-            raise _Unreadable
-        return tuple(_read(part.strip(), each, in_seconds) for part, each in zip(parts, arguments, strict=True))
-    raise _Unreadable
-
-
-def _read_union(text: str, members: tuple[Any, ...], in_seconds: bool) -> Any:
-    if type(None) in members and text.lower() == "none":
-        return None
-    # str takes anything, so it comes last
-    for member in sorted((each for each in members if each is not type(None)), key=lambda each: each is str):
-        try:
-            return _read(text, member, in_seconds)
-        except _Unreadable:
-            continue
-    raise _Unreadable
-
-
-def _expected(annotation: Any, in_seconds: bool) -> tuple[str, str]:
-    """(what it is, how it is written), for people."""
-    origin, arguments = typing.get_origin(annotation), typing.get_args(annotation)
-    choices = _choices(annotation)
-    if choices:
-        return "|".join(map(str, choices)), str(choices[0])
-    if annotation is bool:
-        return "true or false", "true"
-    if annotation is int:
-        return "an integer", "64"
-    if annotation is float:
-        return ("seconds", "0.15 or 150ms") if in_seconds else ("a number", "0.5")
-    if origin in (types.UnionType, typing.Union):
-        parts = [_expected(each, in_seconds) for each in arguments if each is not type(None)]
-        none = ["none"] if type(None) in arguments else []
-        return " or ".join([what for what, _ in parts] + none), parts[0][1]
-    if origin is tuple and len(arguments) == 2 and arguments[1] is not Ellipsis:
-        if arguments == (float, float):
-            return ("a range of seconds", "0.15..0.3 or 150ms..300ms") if in_seconds else ("a range", "0.1..0.9")
-        return "a range", "1..2"
-    if origin is tuple and arguments:
-        return f"a list ({_expected(arguments[0], in_seconds)[0]})", "1,2,3"
-    return "text", "name"
-
-
 def _in_seconds(name: str) -> bool:
     return name.endswith("_s")
 
@@ -221,41 +104,6 @@ def _in_bytes(field: _Field) -> bool:
     return "bytes" in re.split(r"[^a-z]+", f"{field.name} {sentence}".lower())
 
 
-def _take(given: Any, annotation: Any, in_seconds: bool) -> Any:
-    """A value of Python as one of the annotated type. Text is read as on the command line.
-
-    Raises:
-        _Unreadable: it is none.
-    """
-    if isinstance(given, enum.Enum):
-        given = given.value
-    if isinstance(given, str | os.PathLike):
-        return _read(str(given).strip(), annotation, in_seconds)
-    origin, arguments = typing.get_origin(annotation), typing.get_args(annotation)
-    if origin in (types.UnionType, typing.Union):
-        for member in sorted(arguments, key=lambda each: each is str):  # str takes anything, so it comes last
-            with suppress(_Unreadable):
-                return _take(given, member, in_seconds)
-    elif origin is tuple:
-        parts = given if isinstance(given, tuple | list) else (given,)
-        arguments = (arguments[0],) * len(parts) if arguments[-1] is Ellipsis else arguments
-        if len(parts) == len(arguments):
-            return tuple(_take(part, each, in_seconds) for part, each in zip(parts, arguments, strict=True))
-    elif annotation is str:  # a quorum, for one, is a name or a number
-        return "..".join(map(format_value, given)) if isinstance(given, tuple | list) else format_value(given)
-    elif choices := _choices(annotation):
-        for choice in (each for each in choices if format_value(each) == format_value(given)):
-            return choice
-    elif given is None or isinstance(given, bool):
-        if annotation is type(given):
-            return given
-    elif isinstance(given, int | float) and annotation in (int, float):
-        with suppress(OverflowError, ValueError):
-            if math.isfinite(value := annotation(given)) and (annotation is float or value == given):
-                return value
-    raise _Unreadable
-
-
 def default_of(family: Family, name: str) -> Any:
     """The default of a parameter, as :func:`read_param` would return it."""
     return read_param(family, name, _field(family, name).default)[1]
@@ -264,7 +112,7 @@ def default_of(family: Family, name: str) -> Any:
 def range_ratio(family: Family, name: str) -> float | None:
     """The upper end over the lower end in the default of a parameter that is a range; None for any other."""
     field = _field(family, name)
-    if not _expected(field.annotation, False)[0].startswith("a range"):
+    if not expected(field.annotation, False)[0].startswith("a range"):
         return None
     is_pair = isinstance(field.default, tuple) and len(field.default) == 2
     return field.default[1] / field.default[0] if is_pair and field.default[0] > 0 else RATIO
@@ -290,15 +138,15 @@ def read_param(family: Family, name: str, given: Any) -> tuple[str, Any]:
         given = parse_size(given, f"parameter {name}")
     try:
         if is_single_number(given) and (ratio := range_ratio(family, name)) is not None:
-            low = _take((given, given), field.annotation, in_seconds)[0]
+            low = typed((given, given), field.annotation, in_seconds)[0]
             high = type(low)(low * ratio)
             return field.name, (low, whole_ns(high) if in_seconds else high)
-        return field.name, _take(given, field.annotation, in_seconds)
-    except _Unreadable:
-        choices = _choices(field.annotation)
+        return field.name, typed(given, field.annotation, in_seconds)
+    except Unreadable:
+        choices = choices_of(field.annotation)
         if choices:
             raise unknown_name(f"value of parameter {name}", str(given), map(str, choices)) from None
-        what, example = _expected(field.annotation, in_seconds)
+        what, example = expected(field.annotation, in_seconds)
         raise UsageError(f"parameter {name}={given!r} is not {what}: write {name}={example}") from None
 
 
@@ -427,10 +275,10 @@ def _check_type(field: _Field, value: Any) -> None:
     try:
         converted = msgspec.convert(value, field.annotation)
     except msgspec.ValidationError:
-        choices = _choices(field.annotation)
+        choices = choices_of(field.annotation)
         if choices:
             raise unknown_name(f"value of parameter {field.name}", str(value), map(str, choices)) from None
-        what, _ = _expected(field.annotation, _in_seconds(field.name))
+        what, _ = expected(field.annotation, _in_seconds(field.name))
         raise UsageError(f"parameter {field.name}={value!r} is not {what}") from None
     numbers = converted if isinstance(converted, tuple) else (converted,)
     if any(isinstance(number, float) and not math.isfinite(number) for number in numbers):
@@ -440,24 +288,8 @@ def _check_type(field: _Field, value: Any) -> None:
 # --- for help -------------------------------------------------------------------------------------------------------
 
 
-def format_value(value: Any) -> str:
-    """A value as ``--param`` reads it back."""
-    if isinstance(value, bool):
-        return "true" if value else "false"
-    if value is None:
-        return "none"
-    if isinstance(value, enum.Enum):
-        return str(value.value)
-    if isinstance(value, float):
-        return repr(value).removesuffix(".0")
-    if isinstance(value, tuple | list):
-        parts = [format_value(part) for part in value]
-        return "..".join(parts) if len(parts) == 2 else ",".join(parts)
-    return str(value)
-
-
 def format_param(name: str, value: Any) -> str:
-    """Like :func:`format_value`, with a unit after seconds that :func:`check_units` might ask about."""
+    """Like :func:`.param_values.format_value`, with a unit after seconds that :func:`check_units` might ask about."""
     text = format_value(value)
     if not _in_seconds(name) or isinstance(value, str):
         return text
@@ -497,7 +329,7 @@ def describe(family: Family) -> list[Parameter]:
     for name, field in _fields(family).items():
         both = len(field.structs) == 2
         role = "both" if both else "server" if field.structs[0] is family.server_config else "client"
-        what, _ = _expected(field.annotation, _in_seconds(field.name))
+        what, _ = expected(field.annotation, _in_seconds(field.name))
         doc = _attribute_docs(field.structs[0]).get(field.name, "")
         if name != field.name:
             doc = f"another name for ``{field.name}``."

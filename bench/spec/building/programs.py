@@ -13,7 +13,7 @@ import msgspec
 from ...errors import UsageError, unknown_name
 from ...trial import Trial
 from ...trial.durations import round_trip_s
-from ...trial.params import format_value
+from ...trial.param_values import format_value
 from ...trial.programs import PROGRAM
 from ...workload.maelstrom import KINDS, LIN_KV, PREFIX, WORKLOADS, OneObject
 from ...workload.spec import Workload

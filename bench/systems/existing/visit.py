@@ -21,7 +21,7 @@ from ...checkers.verdict import Verdict
 from ...errors import UsageError
 from ...trial import Trial
 from ...trial.existing import Existing
-from ...trial.params import format_value
+from ...trial.param_values import format_value
 from ...trial.record import RunRecord
 from ...workload.loads import kind_of
 from ..declared import Capabilities, Refused

@@ -6,7 +6,8 @@ import pytest
 
 from bench.errors import UsageError
 from bench.spec.trial_options import TrialOptions
-from bench.trial.params import build_configs, describe, format_value, read_params
+from bench.trial.param_values import format_value
+from bench.trial.params import build_configs, describe, read_params
 from protocols.family import Family
 from protocols.node import Node
 from protocols.registry import load
