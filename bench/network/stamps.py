@@ -16,6 +16,8 @@ _STAMP = re.compile(
     r"(?:(?: [A-Z]{2,5}| [+-]\d\d)?(?P<year> 20\d\d)\b(?! bytes))?"
 )
 """Where a stamp ends: after its time of day, or after the year that ``date`` puts last. pandas reads what it says."""
+_COUNTER = re.compile(r"\W*\d{1,5}\W*")
+"""A lone number before the time of day counts the pings. pandas would read it as a day or a year."""
 BACK_S = 3_000
 """A clock that goes back this far has left summer time, or shows twelve hours."""
 
@@ -33,6 +35,8 @@ def split(line: str) -> tuple[Stamp, str]:
         stamp = Stamp(match[1], match[1])
     elif match := _STAMP.match(line):
         date = match["before"].lstrip("[( ").replace("_", " ")
+        if _COUNTER.fullmatch(date):
+            date = ""
         stamp = Stamp(f"{date}{match['clock']}{match['year'] or ''}", match["clock"])
     else:
         return Stamp(), line

@@ -64,3 +64,10 @@ def test_a_clock_of_twelve_hours_without_pm_is_refused(pattern: str) -> None:
 @pytest.mark.parametrize("next_day", ["3/5/2026", "4/4/2026"])
 def test_a_table_that_passes_midnight_spans_minutes_whichever_comes_first_in_its_dates(next_day: str) -> None:
     assert seconds_of(["3/4/2026 23:53", f"{next_day} 00:07"]) == [0, 14 * 60]
+
+
+@pytest.mark.parametrize("counter", ["{} ", "[{}] ", "#{}: "])
+@pytest.mark.parametrize("pings", [20, 50])
+def test_a_counter_before_the_time_of_day_is_no_date(counter: str, pings: int) -> None:
+    lines = log(lambda at: f"{at:%H:%M:%S}", datetime(2026, 3, 4, 9))[:pings]
+    assert sent([counter.format(number) + line for number, line in enumerate(lines, 1)]) == list(range(pings))
