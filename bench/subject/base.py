@@ -19,6 +19,7 @@ from ..faults.validation import check_runtime, validate_target
 from ..trial import Result, Trial
 from ..trial.demand import Demand
 from ..trial.leader_region import check_leader_region
+from ..trial.mutation import find_mutant
 from ..trial.params import build_configs
 from ..trial.programs import server_names
 from ..trial.record import RunRecord
@@ -112,6 +113,8 @@ class Subject(ABC):
         """
         trial.validate()
         family = self.family
+        if trial.mutant is not None:
+            find_mutant(family, trial.mutant)
         self._check_code(trial)
         configs = build_configs(family, timing_of(trial, family).params, trial.nodes)
         check_leader_region(trial, family)

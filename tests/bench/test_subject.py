@@ -71,3 +71,9 @@ def test_every_kind_of_workload_is_registered() -> None:
     names = [each.name for each in pkgutil.iter_modules(workload.__path__)]
     modules = {name: import_module(f"bench.workload.{name}") for name in names}
     assert {name: each.KIND for name, each in modules.items() if hasattr(each, "KIND")} == KINDS
+
+
+@pytest.mark.parametrize("name", ["etcd", "program"])
+def test_a_mutant_that_the_subject_lacks_is_refused_and_not_run_as_the_original(name: str) -> None:
+    with pytest.raises(UsageError, match=f"unknown mutant of {name} 'no-vote'"):
+        subject_of(name, "no-vote").prepare(Trial(protocol=name, runtime="ray", mutant="no-vote"))
