@@ -183,7 +183,7 @@ def of_trial(trial: Trial, fails: str) -> Scenario:
     return Scenario(
         **_common(trial, fails),
         seed=trial.seed,
-        duration=_exact(trial.duration),
+        duration=exact_duration(trial.duration),
         faults=[format_fault(fault) for fault in trial.faults],
         operations=[format_call(call) for call in trial.workload.script],
         more=more,
@@ -195,11 +195,6 @@ def _builtins(value: Any) -> Any:
     if tag is not None and tag.tag is not None and not isinstance(value, Empirical):
         return format_latency(value) if value != Constant(0) else "0s"
     return msgspec.to_builtins(value)
-
-
-def _exact(ns: int) -> str:
-
-    return exact_duration(ns)
 
 
 def _common(trial: Trial, fails: str) -> dict[str, Any]:

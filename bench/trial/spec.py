@@ -15,9 +15,7 @@ from ..faults.tour import Tour
 from ..network.spec import Network
 from ..workload.spec import Workload
 from .existing import Existing
-from .harness import (
-    Link,
-)
+from .harness import Link
 
 LIVENESS = 10_000_000_000
 """The default of :attr:`Trial.liveness`, in ns."""

@@ -11,7 +11,6 @@ subclass of :class:`Kind` and an instance named ``KIND``; :mod:`.queue` is the s
 To let Raft, Paxos, Viewstamped Replication, Zab and EPaxos serve it, give each request type ``execute(data)``, its
 sequential specification, and a ``key``, from which EPaxos detects conflicts. Then add the types to ``Applicable`` in
 ``protocols/requests/__init__.py``, and the kind to ``REPLICATED`` in ``protocols/statemachine.py``.
-Without the latter, existing torture seeds would draw different trials.
 """
 
 from __future__ import annotations

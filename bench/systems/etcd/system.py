@@ -174,7 +174,7 @@ def _options(cluster: EtcdCluster, member: Member) -> Options:
 
 
 class EtcdClient:
-    """See :class:`..interface.Client` and ``Asked``."""
+    """See :class:`..interface.Asked`."""
 
     def __init__(self, cluster: EtcdCluster | Channels, number: int) -> None:
         self._cluster = cluster
@@ -216,20 +216,14 @@ class EtcdClient:
         return self._cluster.settings.reads == "serializable" and not self._cluster.load_over
 
     async def read(self, key: str) -> int | None:
-        """See :class:`..interface.Client`."""
+        """The number that the key holds; None if it is absent."""
         local = self._reads_locally()
         found = await self._ask(lambda channel: channel.get(key.encode(), serializable=local), reads=True)
         return None if found is None else int(found.value)
 
     async def write(self, key: str, value: int) -> None:
-        """See :class:`..interface.Client`."""
+        """Store the number under the key."""
         await self._ask(lambda channel: channel.put(key.encode(), b"%016d" % value))
-
-    async def cas(self, key: str, expected: int, value: int) -> bool:
-        """See :class:`..interface.Client`."""
-        return bool(
-            await self._ask(lambda channel: channel.replace(key.encode(), b"%016d" % expected, b"%016d" % value))
-        )
 
     async def close(self) -> None:
         """Do nothing: the cluster owns the channels."""

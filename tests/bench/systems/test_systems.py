@@ -115,8 +115,6 @@ DRIVER = """
 import asyncio, sys
 sys.path.insert(0, {root!r})
 from tests.bench.systems.test_systems import small
-from bench.systems.registry import description_of
-from tests.bench.systems.clusters import started
 async def main():
     group = small("print('ready'); import time; time.sleep(600)")
     await group.begin()

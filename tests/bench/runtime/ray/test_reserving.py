@@ -157,7 +157,6 @@ os.sched_setaffinity(0, [min(os.sched_getaffinity(0))])
 import ray
 from bench.run import open_session
 from bench.runtime import ownray
-from bench.subject import subject_of
 with open_session():
     assert ray.cluster_resources()["CPU"] == 1
 ownray.start()
