@@ -17,7 +17,7 @@ import msgspec
 
 from .. import limits
 from ..errors import Refused, UsageError, unknown_name
-from ..metrics.declaration import RATE, SECONDS, title_of, unit_of
+from ..metrics.declaration import SECONDS, title_of, unit_of
 from ..runtime.calibration import Calibration
 from ..trial import Trial
 from ..trial.params import largest
@@ -291,12 +291,6 @@ def axis_title(name: str) -> str:
 def in_seconds(name: str) -> bool:
     """Whether an axis or a figure of that name is a time: a rate, ``..._ops_s`` or ``..._per_s``, is none."""
     return unit_of(name) == SECONDS
-
-
-def with_unit(name: str) -> str:
-    """The title of a figure's axis: ``lag [s]``, ``served [operations/s]``."""
-    unit = unit_of(name)
-    return axis_title(name) + f" [{unit}]" * (unit in (SECONDS, RATE))
 
 
 def show(name: str, value: Any) -> str:

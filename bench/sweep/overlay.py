@@ -11,8 +11,10 @@ import numpy as np
 from numpy.typing import ArrayLike
 
 from ..errors import UsageError
+from ..metrics.declaration import RATE, unit_of
 from ..report.plotting.labels import as_typed
-from ..results.grid import Point, axis_title, describe, show, with_unit
+from ..report.plotting.sides import Side, Unit
+from ..results.grid import Point, axis_title, describe, show
 from ..results.result import Panel, SweepResult, check_metric, observed
 from ..stats.intervals import Interval, interval
 from ..theory.divergence import Divergence, divergence
@@ -111,7 +113,7 @@ class Overlay:
 
         Args:
             x: an axis; numbers lie where they are, anything else in the order of the grid.
-            y_label: of the metric, with its unit.
+            y_label: replaces the metric's title. If it names a unit, as ``latency (s)`` does, the numbers are in it.
             log: whether both axes are logarithmic (``x`` only where it holds numbers).
 
         Raises:
@@ -119,12 +121,11 @@ class Overlay:
         """
         if self.cells and x not in self.cells[0].point:
             raise UsageError(f"{x} is not an axis of these cells: {', '.join(self.cells[0].point)}")
-        label = y_label or with_unit(self.model.metric)
         return Panel(
             title=f"{axis_title(self.model.metric).capitalize()} against a model: {self.model.name}",
             caption="Points: medians over trials with their 95% intervals (of up to 5 trials, their range). "
             f"Lines: the model. {self.sentence()}",
-            draw=lambda: _draw(self.cells, x, label, log),
+            draw=lambda: _draw(self.cells, x, self.model.metric, Side(label=y_label or ""), log),
         )
 
 
@@ -166,18 +167,21 @@ def overlay(
     return Overlay(model, tuple(cells))
 
 
-def _draw(cells: Sequence[Compared], x: str, label: str, log: bool) -> Figure:
+def _draw(cells: Sequence[Compared], x: str, metric: str, side: Side, log: bool) -> Figure:
     from matplotlib.figure import Figure
     from matplotlib.lines import Line2D
     from matplotlib.ticker import LogLocator, NullFormatter
 
     from ..report.drawings.theme import HEIGHT, INK, WIDTH
     from ..report.plots import style
+    from ..report.plotting.points import unit_of_axis
     from ..report.plotting.scales import plain_number
 
     values = list(dict.fromkeys(each.point[x] for each in cells))
     numbers = all(isinstance(value, (int, float, np.number)) and not isinstance(value, bool) for value in values)
-    place: dict[Any, float] = {value: float(value) if numbers else float(i) for i, value in enumerate(values)}
+    x_unit = Unit.of(RATE if x == "rate" else unit_of_axis(x), values) if numbers else Unit()
+    y_unit = Unit.of(unit_of(metric), (each.measured.estimate for each in cells), side)
+    place: dict[Any, float] = {value: float(value * x_unit.factor if numbers else i) for i, value in enumerate(values)}
     groups: dict[str, list[Compared]] = {}
     for each in cells:
         groups.setdefault(describe({n: v for n, v in each.point.items() if n != x}), []).append(each)
@@ -187,14 +191,15 @@ def _draw(cells: Sequence[Compared], x: str, label: str, log: bool) -> Figure:
         for i, (_, group) in enumerate(groups.items()):
             colour = palette[i % len(palette)]
             group = sorted(group, key=lambda each: place[each.point[x]])
-            model = [(place[c.point[x]], c.predicted) for c in group if math.isfinite(c.predicted)]
+            model = [(place[c.point[x]], c.predicted * y_unit.factor) for c in group if math.isfinite(c.predicted)]
             axes.plot([at for at, _ in model], [up for _, up in model], color=colour, linewidth=1.3, zorder=3)
             for each in group:
                 at, found = place[each.point[x]], each.measured
                 if found.known and math.isfinite(found.high):
-                    axes.plot([at, at], [found.low, found.high], color=colour, linewidth=1.6, zorder=4)
+                    ends = [found.low * y_unit.factor, found.high * y_unit.factor]
+                    axes.plot([at, at], ends, color=colour, linewidth=1.6, zorder=4)
                 if math.isfinite(found.estimate):
-                    axes.plot([at], [found.estimate], "o", color=colour, markersize=4.5, zorder=5)
+                    axes.plot([at], [found.estimate * y_unit.factor], "o", color=colour, markersize=4.5, zorder=5)
         if log:
             axes.set_yscale("log")
             for axis in (axes.yaxis, axes.xaxis) if numbers and min(place.values()) > 0 else (axes.yaxis,):
@@ -207,9 +212,8 @@ def _draw(cells: Sequence[Compared], x: str, label: str, log: bool) -> Figure:
             axes.set_ylim(bottom=0)
         if not numbers:
             axes.set_xticks(range(len(values)), [show(x, value) for value in values])
-        unit = " [operations/s]" if x == "rate" else " [s]" if x.endswith("_s") and numbers else ""
-        axes.set_xlabel(axis_title(x) + unit)
-        axes.set_ylabel(label)
+        axes.set_xlabel(x_unit.label(axis_title(x)))
+        axes.set_ylabel(y_unit.label(axis_title(metric)))
         handles = [
             Line2D([], [], marker="o", linestyle="", color=palette[i % len(palette)], label=name or "measured")
             for i, name in enumerate(groups)

@@ -7,7 +7,6 @@ are waiting. The simulator's service times are known, so neither model has a fre
 
 from __future__ import annotations
 
-from dataclasses import replace
 from functools import cache
 from typing import Any
 
@@ -108,23 +107,21 @@ def conclude(result: SweepResult) -> Conclusion:
     return Conclusion(
         answer=" ".join(gains),
         details=[grouped.sentence(), single.sentence()],
-        panels=[grouped.panel("rate", y_label="median latency [s]", log=True)] if grouped.cells else [],
+        panels=[grouped.panel("rate", y_label="median latency", log=True)] if grouped.cells else [],
     )
 
 
-sweep = replace(
-    # Compare-and-sets only: each goes through the log, and both reads and writes, so that it can be judged.
-    Sweep.of(
-        "raft",
-        {"nodes": [3, 5], "rate": "max"},
-        want="p99 <= 5ms",
-        runtime="sim",
-        seeds=5,
-        network=NETWORK,
-        clients=32,
-        keys=256,
-        workload="cas-only",
-    ),
+# Compare-and-sets only: each goes through the log, and both reads and writes, so that it can be judged.
+sweep = Sweep.of(
+    "raft",
+    {"nodes": [3, 5], "rate": "max"},
+    want="p99 <= 5ms",
+    runtime="sim",
+    seeds=5,
+    network=NETWORK,
+    clients=32,
+    keys=256,
+    workload="cas-only",
     conclude=conclude,
     biases=(
         "A simulated message costs the leader 15 us and a sync 250 us, on any machine. With --service calibrated "

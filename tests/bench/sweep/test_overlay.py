@@ -91,6 +91,24 @@ def test_the_figure_has_every_point_and_the_line() -> None:
         found.panel("rates")
 
 
+@pytest.mark.parametrize(
+    ("seconds", "y_label", "label", "drawn"),
+    [
+        (0.00125, None, "p50 [ms]", 1.25),
+        (0.00125, "latency", "latency [ms]", 1.25),
+        (0.00125, "latency (s)", "latency (s)", 0.00125),
+        (2.5, None, "p50 [s]", 2.5),
+    ],
+)
+def test_times_have_the_unit_of_any_other_plot(seconds: float, y_label: str | None, label: str, drawn: float) -> None:
+    trials = frame({0.002: [seconds] * 9}, "delay_s", "p50_s")
+    found = overlay(trials, Model("twice", "p50_s", lambda delay_s: 2 * seconds), ["delay_s"])
+    (axes,) = found.panel("delay_s", y_label=y_label).draw().axes
+    assert (axes.get_xlabel(), axes.get_ylabel()) == ("delay [ms]", label)
+    points = np.concatenate([line.get_xydata() for line in axes.lines])  # the model, the interval and the median
+    assert points == pytest.approx(np.array([[2, 2 * drawn], [2, drawn], [2, drawn], [2, drawn]]))
+
+
 # --- the queues that models are made of ----------------------------------------------------------------------------
 
 
