@@ -7,6 +7,9 @@ from __future__ import annotations
 
 from typing import Any
 
+from ..units import exact_duration, nanoseconds
+from .grid import in_seconds
+
 OVER_USERS_NAMES = frozenset({
     "throughput_ops_s", "p50_s", "p90_s", "p99_s", "p999_s", "max_s", "latency_censored", "unavailable_s",
     "unavailable_resolution_s", "unavailable_censored", "write_outage_s", "write_outage_censored", "read_outage_s",
@@ -30,5 +33,8 @@ def upgrade_description(stored: dict[str, Any]) -> None:
         stored["hidden_axes"] = sorted(
             {axis for point in stored.get("points", ()) for axis in point} & OVER_USERS_NAMES
         )
-    if "maximised" not in stored:
-        stored["maximised"] = [] if stored.get("command") else list(_MAXIMISED)
+    stored.setdefault("maximised", list(_MAXIMISED))
+    if (search := stored.get("saturation")) and not stored.get("want"):
+        # Up to release 0.6.0, a search for the knee had its own bound, which is a goal today.
+        metric, bound = search["metric"], search["at_most"]
+        stored["want"] = f"{metric} <= {exact_duration(nanoseconds(bound)) if in_seconds(metric) else bound}"

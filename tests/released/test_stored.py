@@ -7,7 +7,7 @@ import json
 import re
 import shlex
 import shutil
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
@@ -18,14 +18,19 @@ from click.testing import CliRunner
 
 import bench
 from bench.cli import main
-from bench.results.answer import Answer
-from bench.results.store import Description
-from bench.results.stored_trials import read_result
+from bench.report.pages.answer import load as load_answer
+from bench.results.store import RunFolder
+from bench.results.stored_trials import decode_trial, read_result
 from bench.runtime import calibration
 from bench.sweep import SweepResult, summarize
 
 STORED = Path(__file__).with_name("stored")
-TYPES = {"trial.json": bench.Trial, "result.json": bench.Result, "sweep.json": Description, "answer.json": Answer}
+READERS: dict[str, Callable[[Path], object]] = {
+    "trial.json": lambda file: decode_trial(file.read_bytes()),
+    "result.json": read_result,
+    "sweep.json": lambda file: RunFolder(file.parent).description(),
+    "answer.json": lambda file: load_answer(file.parent),
+}
 REPLACED = ("time_series=", "bias.generator_cpu=", "saturation=null")
 """Two fields that are read into their successors, and that of a former search for capacity which was not used."""
 RUNS = {  # The exit code of bench check, and some of its output.
@@ -66,12 +71,12 @@ def fields(value: Any, path: str = "") -> Iterator[str]:
         yield f"{path}={json.dumps(value, separators=(',', ':'))}"
 
 
-@pytest.mark.parametrize("name", TYPES)
+@pytest.mark.parametrize("name", READERS)
 def test_every_field_is_read_with_its_value(name: str) -> None:
     files = list(STORED.rglob(name))
     assert files
     for file in files:
-        read = msgspec.json.encode(msgspec.json.decode(file.read_bytes(), type=TYPES[name]))
+        read = msgspec.json.encode(READERS[name](file))
         lost = set(fields(json.loads(file.read_bytes()))) - set(fields(json.loads(read)))
         assert {each for each in lost if not each.startswith(REPLACED)} == set(), file
 

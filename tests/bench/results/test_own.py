@@ -86,9 +86,10 @@ def test_a_script_declares_of_which_metrics_more_is_better() -> None:
     assert summarize(by_nodes(*cells, metric="served", maximised=("served",))).winner.point == {"nodes": 2}
 
 
-def test_a_sweep_of_an_earlier_release_keeps_its_columns_and_its_order(tmp_path: Path) -> None:
+@pytest.mark.parametrize("command", ["", "bench sweep raft"], ids=["Sweep", "Sweep.of"])
+def test_a_sweep_of_an_earlier_release_keeps_its_columns_and_its_order(tmp_path: Path, command: str) -> None:
     point = {"events": "many", "p95_s": "some"}
-    stored = json.dumps({"name": "old", "question": "?", "points": [point], "metric": "served"})
+    stored = json.dumps({"name": "old", "question": "?", "points": [point], "metric": "served", "command": command})
     (tmp_path / "sweep.json").write_text(stored)
     description = RunFolder(tmp_path).description()
     assert description is not None and "served" in description.maximised
