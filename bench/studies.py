@@ -51,8 +51,7 @@ def run_study(
             for ``bench tune``. A protocol also takes those of :func:`make_trial`.
 
     Returns:
-        ``best`` holds the leading values, ``form`` whether they are decided, ``frame()`` every trial, and ``folder``
-        the report.
+        The leading values in ``best``, their status in ``form``, all trials in ``frame()``, the report in ``folder``.
 
     Raises:
         UsageError: the study, a value or an option is invalid.

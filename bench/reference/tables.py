@@ -60,6 +60,8 @@ def pages() -> dict[str, tuple[str, str]]:
 
 
 def _options() -> str:
+    from ..spec.command_lines import study_parameters, sweep_parameters
+    from ..spec.declaration import Layer
     from ..spec.flags import help_of
     from ..spec.study_options import TuneOptions
     from ..spec.sweep_options import Options
@@ -70,13 +72,26 @@ def _options() -> str:
         "Each option takes the text of the command line in Python too, and a number may be one of numpy. An option",
         "with an entry under *axis* can be varied: a *setting* is what you choose, and a *condition* what you meet.",
     ]
-    for heading, layer in (("Trials", TrialOptions), ("Sweeps", Options), ("Studies", TuneOptions)):
+    sections: tuple[tuple[str, type[Layer], dict[str, str]], ...] = (
+        ("Trials", TrialOptions, {}),
+        ("Sweeps", Options, {"--variant": "variants"}),
+        ("Studies", TuneOptions, {"--across": "across"}),
+    )
+    flags = {each.opts[0]: each for each in (*sweep_parameters(), *study_parameters())}
+    for heading, layer, of_the_grid in sections:
         lines += ["", f"## {heading}", "", "| flag | keyword | value | axis | meaning |", "|---|---|---|---|---|"]
+        rows = [
+            (f"`{flag}`", f"`{keyword}`", f"`{flags[flag].metavar}`", "", flags[flag].help or "")
+            for flag, keyword in of_the_grid.items()
+        ]
         for each in layer.declared().values():
             keyword = "" if each.one_run and layer is not TrialOptions else f"`{each.keyword}`"
             takes = each.type.takes + ", or a list" * each.repeated
-            cells = (f"`{each.flag}`", keyword, takes, each.axis or "", " ".join(help_of(each).split()))
-            lines.append(f"| {' | '.join(cell.replace('|', '&#124;') for cell in cells)} |")
+            if each.shorthand is not None:
+                rows.append((f"`{each.shorthand.flag}`", "", "none", "", each.shorthand.help))
+            rows.append((f"`{each.flag}`", keyword, takes, each.axis or "", help_of(each)))
+        for row in rows:
+            lines.append(f"| {' | '.join(' '.join(cell.split()).replace('|', '&#124;') for cell in row)} |")
     return "\n".join(lines) + "\n"
 
 

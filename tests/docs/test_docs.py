@@ -13,6 +13,7 @@ import bench
 from bench import reference
 from bench.cli import VERBS, main
 from bench.reference.listed import PAGES as LISTED
+from bench.spec.command_lines import study_parameters, sweep_parameters
 from tests.docs.pages import ROOT, WRITTEN, blocks
 from tests.docs.running import commands, run_page
 
@@ -62,6 +63,11 @@ def test_the_reference_is_up_to_date() -> None:
     for page, text in reference.pages().items():
         written = (ROOT / reference.FOLDER / page).read_text()
         assert written == text, f"docstrings of {page} have changed: python -m bench.reference"
+
+
+def test_the_page_of_options_has_every_flag_of_a_sweep_and_a_study() -> None:
+    rows = re.findall(r"^\| `(--[\w-]+)`", (ROOT / reference.FOLDER / "options.md").read_text(), re.MULTILINE)
+    assert {each.opts[0] for each in (*sweep_parameters(), *study_parameters())} - set(rows) == set()
 
 
 def test_the_reference_lists_what_the_manual_imports_under_the_same_path() -> None:
