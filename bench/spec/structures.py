@@ -6,6 +6,7 @@ What they import inside their methods would delay the help of a command.
 from __future__ import annotations
 
 import os
+import shlex
 from abc import abstractmethod
 from collections.abc import Mapping
 from dataclasses import dataclass
@@ -283,9 +284,17 @@ class Parameter(Type):
             key, value = given[0], plain(given[1])
         else:
             raise invalid(name, given, self.takes)
-        if isinstance(value, list | tuple):
-            return key, with_unit(tuple(map(plain, value)))
-        return key, hide_parameter(f"{key}={value}").partition("=")[2] if key == "env" else with_unit(value)
+        if key.strip() == "env":
+            return key, self._hidden(value)
+        return key, with_unit(tuple(map(plain, value)) if isinstance(value, list | tuple) else value)
+
+    def _hidden(self, variables: Any) -> str:
+        """The parameter ``env`` as one text with fingerprints, in whichever form its variables were given."""
+        if isinstance(variables, Mapping):
+            variables = list(variables.items())
+        if isinstance(variables, list | tuple):
+            return shlex.join(Variable().read(each, "env") for each in variables)
+        return hide_parameter(f"env={variables}").partition("=")[2]
 
     def show(self, value: tuple[str, Any]) -> str:
         """See :meth:`.scalars.Type.show`."""

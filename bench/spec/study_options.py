@@ -55,9 +55,9 @@ class TuneOptions(Running):
         SIZE, Seconds(), "Total time after which --decide stops. The search and --confirm always finish.",
         default="600",
     )
-    live: int = option(
+    live: int | None = option(
         SIZE, Whole(), "Live trials for each of the best and the defaults, at the end.",
-        unset=0, default="0",
+        default="the script's; 0",
     )
     sampler: Sampler | None = option(
         SEARCH, Choice("sampler", get_args(Sampler)), "Search algorithm.",

@@ -11,7 +11,7 @@ from .. import limits
 from ..options import EXPLAIN_HELP, FULL_TABLE_HELP
 from .declaration import Shorthand, option
 from .running import OUTPUT, SIZE, WHERE, Running
-from .scalars import Flag, Megabytes, Number, Seconds, Text, Whole
+from .scalars import Flag, Megabytes, Seconds, Share, Text, Whole
 from .structures import SERVICES, StoredRun
 from .trial_options import RUNTIMES
 
@@ -69,10 +69,10 @@ class Options(Running):
         default="the script's; 3", shorthand=Shorthand("--no-live", 0, "Simulation only."), resumes=True,
     )
     precision: float | None = option(
-        SIZE, Number(),
+        SIZE, Share(),
         "Add seeds until intervals are within +- this share. Each cell is analysed after every 20 seeds, up to 200, "
         "with intervals that are widened for these interim analyses (Bonferroni).",
-        default="the script's", metavar="SHARE", resumes=True,
+        default="the script's", resumes=True,
     )
     decide: bool = option(
         SIZE, Flag(),

@@ -120,7 +120,7 @@ class TrialOptions(Layer):
         LOAD, Share(),
         "Share of requests, from 0 to 1, that go to one key; the rest go to keys that no other client uses. Replaces "
         "--keys and --distribution.",
-        default="all clients share all keys", axis=CONDITION, rivals=("keys", "distribution"),
+        default="all clients share all keys", axis=CONDITION, rivals=("keys", "distribution", "skew", "zipf"),
     )
     keys: int | None = option(
         LOAD, Whole(), "Number of keys.",

@@ -191,7 +191,10 @@ class Sweep:
         Raises:
             UsageError: an argument is invalid.
         """
-        own = {key: options.pop(key) for key in list(options) if _is_field(key, options[key])}
+        own = {key: options.pop(key) for key in list(options) if _is_field(key)}
+        if isinstance(options.get("precision"), Precision):  # its width is the option, so the same rules apply
+            own["precision"] = checked(options["precision"], "precision")
+            options["precision"] = own["precision"].width
         has_times = isinstance(options.get("service"), ServiceTimes)
         service = checked(options.pop("service"), "service") if has_times else None
         of_script = Options.read({"want": want, "show": show, "decide": decide, "note": note}, as_flags=False)
@@ -281,7 +284,7 @@ class Sweep:
         return script_command.main(self, argv)
 
 
-def _is_field(keyword: str, value: Any) -> bool:
+def _is_field(keyword: str) -> bool:
     """Whether a keyword of :meth:`Sweep.of` sets a field of the sweep. An option of the same name comes first.
 
     Raises:
@@ -289,5 +292,5 @@ def _is_field(keyword: str, value: Any) -> bool:
     """
     if keyword in (*BUILT, "compute", "spec"):
         raise UsageError(f"{keyword} is not for Sweep.of, which builds the trials itself: use Sweep({keyword}=...)")
-    is_option = keyword in (*Options.keywords(), *of_cells()) and not isinstance(value, Precision)
+    is_option = keyword in (*Options.keywords(), *of_cells())
     return not is_option and any(each.name == keyword for each in fields(Sweep))

@@ -125,8 +125,7 @@ def resolved(sweep: Sweep, options: Options) -> Options:
 
 def shown_columns(sweep: Sweep, options: Options) -> tuple[str, ...]:
     """Return the columns that ``--show`` names. A name may be given with or without its unit."""
-    own = [sweep.show] if isinstance(sweep.show, str) else sweep.show
-    names = [name.strip() for each in (*own, *options.show) for name in each.split(",")]
+    names = [name.strip() for each in (*sweep.show, *options.show) for name in each.split(",")]
     if sweep.measure is None and sweep.compute is None:
         return tuple(dict.fromkeys(column_of(name, "metric in --show") for name in names))
     return tuple(dict.fromkeys(names))  # these may be the script's own metrics, which are not known yet

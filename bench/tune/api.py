@@ -414,7 +414,7 @@ def _live(study: Study, result: StudyResult, folder: Path, options: TuneOptions)
                 study,
                 result,
                 folder,
-                options.live,
+                options.live or 0,
                 progress,
                 jobs=options.jobs,
                 address=options.address,

@@ -79,7 +79,7 @@ def resolve(study: Study, options: TuneOptions) -> Study:
         changed[name] = value
     changed["looks"] = _looks(study, options, before)
     if study.runtime == "ray":  # its fresh seeds are the live trials that --live asks for
-        changed["confirm"] = max(changed["confirm"], options.live)
+        changed["confirm"] = max(changed["confirm"], options.live or 0)
     if before is not None:
         for name in ("sampler", "seed"):
             if changed[name] != getattr(before, name):
@@ -97,10 +97,10 @@ def resolve(study: Study, options: TuneOptions) -> Study:
         raise UsageError(f"budget {options.budget_s:g} is out of range: seconds, above 0")
     if options.budget_s is not None and not options.decide:
         raise UsageError("--budget limits only the race of a study's finalists: give --decide too")
-    if options.live < 0:
+    if (options.live or 0) < 0:
         raise UsageError(f"live {options.live} is out of range: at least 0")
     limits.PROCESSES.check(options.jobs or 0, "jobs")
-    limits.TRIALS.check(options.live, "live")
+    limits.TRIALS.check(options.live or 0, "live")
     if options.live and found.trial is None:
         raise UsageError(f"the study {study.name} has a function, no trial: there is nothing to run live")
     if options.live or found.runtime == "ray":

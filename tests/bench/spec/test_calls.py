@@ -13,11 +13,13 @@ import pytest
 
 import bench
 from bench.errors import UsageError
-from bench.spec.command_lines import parse_sweep
-from bench.sweep import Sweep, Threshold, preparing
+from bench.hidden import hide
+from bench.spec.command_lines import parse_study, parse_sweep
+from bench.sweep import Options, Precision, Sweep, Threshold, preparing
 from bench.sweep.described import settled
 from bench.sweep.loading import of_protocols
-from bench.tune import Study, TuneOptions, Whole
+from bench.sweep.planning import precision_of
+from bench.tune import Study, TuneOptions, Whole, described
 from bench.tune.described import settled_by
 
 SMALL: dict[str, Any] = {"runtime": "sim", "jobs": 1, "seeds": 1, "duration": 0.2, "rate": 200}
@@ -74,6 +76,29 @@ def test_a_single_value_stands_for_a_list_of_one() -> None:
     assert (sweep.choose, sweep.thresholds, sweep.stated) == (("nodes",), (bound,), ("It is so.",))
 
 
+@pytest.mark.parametrize("precision", [0.1, "10%", Precision(metric="p50_s", width=0.1)])
+def test_a_precision_is_never_ignored(precision: Any) -> None:
+    _, options = Sweep.of("raft", precision=precision, live=1).planned(Options())
+    assert (options.precision, options.seeds, options.live) == (0.1, 20, 1)
+    for beside in ({}, {"runtime": "sim", "seeds": 3}, {"runtime": "sim", "grid": {"rate": "max"}}):
+        with pytest.raises(UsageError, match="precision"):
+            Sweep.of("raft", precision=precision, **beside).planned(Options())
+
+
+def test_a_command_line_changes_only_the_width_of_a_precision() -> None:
+    sweep = Sweep.of("raft", precision=Precision(metric="p50_s", width=0.1, most=60), runtime="sim")
+    assert precision_of(*settled(sweep, parse_sweep(["--precision", "0.2"]))) == Precision(
+        metric="p50_s", width=0.2, most=60
+    )
+
+
+@pytest.mark.parametrize("variables", ["A=secret", ["A=secret"], {"A": "secret"}])
+def test_variables_among_the_parameters_are_hidden_in_every_form(variables: Any) -> None:
+    Path("node").touch(mode=0o755)
+    Path("node").write_text("#!/bin/sh\n")
+    assert bench.make_trial("program", bin="node", param={"env": variables}).params["env"] == hide("A=secret")
+
+
 # --- scripts --------------------------------------------------------------------------------------------------------
 
 
@@ -88,6 +113,17 @@ def test_any_other_error_of_a_script_keeps_its_traceback() -> None:
     done = python("-c", "from bench.sweep import Sweep\ntry: Sweep.of('raft', latancy=1)\nexcept Exception: 1 / 0")
     assert done.returncode == 1
     assert "ZeroDivisionError" in done.stderr
+
+
+def test_a_command_line_turns_off_the_live_trials_of_a_study() -> None:
+    study = Study.of("raft", {"nodes": [3, 5]}, runtime="sim", live=5)
+    assert [described.settled(study, parse_study(words))[1].live for words in ([], ["--live", "0"])] == [5, 0]
+
+
+@pytest.mark.parametrize("keys", [{"zipf": 1.1}, {"distribution": "zipfian", "skew": 1.1}])
+def test_a_share_of_conflicts_replaces_the_skewed_keys_of_a_script(keys: dict[str, Any]) -> None:
+    (cell,) = settled(Sweep.of("raft", **keys, **SMALL), parse_sweep(["--conflict-share", "0.1"]))[0].cells()
+    assert cell.template.workload == bench.make_trial("raft", rate=200, conflict_share=0.1).workload
 
 
 def test_both_ways_to_run_a_study_have_the_same_help() -> None:
