@@ -10,9 +10,10 @@ import click
 
 from ..errors import UsageError
 from ..options import command_start, joined_values, option, verb, with_options
-from ..spec.command_lines import sweep_parameters, sweep_spec
+from ..spec.command_lines import spec_of, sweep_parameters
 from ..spec.flags import taken
 from ..spec.running import SIZE, WHAT, WHERE
+from ..spec.sweep_options import Options
 from ..spec.trial_options import FAULTS, LOAD, NETWORK, TRIAL, TrialOptions, of_cells
 from . import short_help
 
@@ -119,7 +120,7 @@ def command(script: str | None, overrides: tuple[str, ...], **found: Any) -> int
     from ..sweep.loading import load, of_protocols, script_named
     from ..sweep.script_command import help_of, launch
 
-    given = sweep_spec(found, axes)
+    given = spec_of(Options, found, axes)
     path = None if found["protocol"] else script_named(names, given)
     if found["show_help"] or found["short_help"]:
         names = list(dict.fromkeys([*names, *(each.protocol for each in given.variants)]))

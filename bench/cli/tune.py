@@ -9,8 +9,9 @@ from typing import Any
 import click
 
 from ..options import command_start, joined_values, option, verb, with_options
-from ..spec.command_lines import study_parameters, study_spec
+from ..spec.command_lines import spec_of, study_parameters
 from ..spec.running import SEARCH, SIZE, WHAT, WHERE
+from ..spec.study_options import TuneOptions
 from ..spec.trial_options import FAULTS
 from . import short_help
 
@@ -120,7 +121,7 @@ def command(study: str | None, settings: tuple[str, ...], **found: Any) -> int:
     from ..tune.command import launch
     from ..tune.scripts import study_named
 
-    given = study_spec(found, [word for word in words[1:] if "=" in word])
+    given = spec_of(TuneOptions, found, [word for word in words[1:] if "=" in word])
     declared, path = study_named([words[0], *(word for word in words[1:] if "=" not in word)], given.options)
     return launch(declared, replace(given, running=replace(given.running, began=command_start())), path)
 

@@ -20,7 +20,7 @@ from .sweep_options import Options
 from .trial_options import TrialOptions, of_cells
 
 if TYPE_CHECKING:
-    from .layers import Spec
+    from .layers import How, Spec
 
 
 def sweep_parameters() -> list[click.Option]:
@@ -35,24 +35,6 @@ def sweep_parameters() -> list[click.Option]:
     return [variant, *parameters(Options), *parameters(TrialOptions, of_cells())]
 
 
-def sweep_spec(found: dict[str, Any], axes: Sequence[str]) -> Spec[Options]:
-    """What click found for :func:`sweep_parameters`, with the words ``NAME=VALUES``.
-
-    Raises:
-        UsageError: a value is invalid.
-    """
-    from .axes import typed_axes
-    from .layers import Spec
-    from .variants import Variant
-
-    return Spec(
-        running=taken(Options, found),
-        options=taken(TrialOptions, found, of_cells()),
-        axes=typed_axes(joined_values(axes)),
-        variants=tuple(map(Variant.parse, found["variant"])),
-    )
-
-
 def study_parameters() -> list[click.Option]:
     """The flags of a study."""
     across = SectionedOption(
@@ -65,20 +47,22 @@ def study_parameters() -> list[click.Option]:
     return [*parameters(TuneOptions), across, *parameters(TrialOptions, of_cells())]
 
 
-def study_spec(found: dict[str, Any], values: Sequence[str]) -> Spec[TuneOptions]:
-    """What click found for :func:`study_parameters`, with the words ``NAME=VALUES``.
+def spec_of(running: type[How], found: dict[str, Any], axes: Sequence[str]) -> Spec[How]:
+    """What click found for the flags of a sweep or of a study, with the words ``NAME=VALUES``.
 
     Raises:
         UsageError: a value is invalid.
     """
     from .axes import typed_axes
     from .layers import Spec
+    from .variants import Variant
 
     return Spec(
-        running=taken(TuneOptions, found),
+        running=taken(running, found),
         options=taken(TrialOptions, found, of_cells()),
-        axes=typed_axes(joined_values(values)),
-        across=typed_axes(found["across"]),
+        axes=typed_axes(joined_values(axes)),
+        across=typed_axes(found.get("across", ())),
+        variants=tuple(map(Variant.parse, found.get("variant", ()))),
     )
 
 
@@ -102,7 +86,7 @@ def parse_sweep(words: Sequence[str]) -> Spec[Options]:
     Raises:
         UsageError: it is malformed.
     """
-    return sweep_spec(*parsed(sweep_parameters(), words))
+    return spec_of(Options, *parsed(sweep_parameters(), words))
 
 
 def parse_study(words: Sequence[str]) -> Spec[TuneOptions]:
@@ -111,4 +95,4 @@ def parse_study(words: Sequence[str]) -> Spec[TuneOptions]:
     Raises:
         UsageError: it is malformed.
     """
-    return study_spec(*parsed(study_parameters(), words))
+    return spec_of(TuneOptions, *parsed(study_parameters(), words))

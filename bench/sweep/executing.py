@@ -21,6 +21,7 @@ from ..errors import (
     worst_exit,
 )
 from ..execution.runner import stop_on_sigterm
+from ..exits import EXIT_INTERRUPTED
 from ..explanation import beside_a_result, check_explainable, explain_sweep
 from ..literal import escaped_output
 from ..results import mirror
@@ -39,7 +40,6 @@ from .preparing import baseline_folder, typed_name
 if TYPE_CHECKING:
     from .api import Sweep
 
-EXIT_INTERRUPTED = 130
 REPORT_S = 12.0
 """Seconds of the budget that are reserved for writing the report, but at most a tenth of the budget."""
 

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from types import ModuleType
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, TypeVar
 
 from ..exits import exit_code
 from ..options import asks_for_help, options_text
@@ -15,6 +16,7 @@ from ..runtime.address import probe
 from ..spec.command_lines import parse_sweep, sweep_parameters
 from ..spec.keywords import title_of
 from ..spec.layers import Spec
+from ..spec.running import Running
 from ..spec.sweep_options import Options
 from ..spec.trial_options import of_cells
 from .described import settled, settled_by
@@ -24,6 +26,8 @@ from .preparing import script_name, typed_name
 
 if TYPE_CHECKING:
     from .api import Sweep
+
+How = TypeVar("How", bound=Running)
 
 
 def titled(sweep: Sweep, script: ModuleType) -> Sweep:
@@ -56,13 +60,30 @@ def help_of(sweep: Sweep, path: Path, command: str) -> str:
 
 def main(sweep: Sweep, argv: Sequence[str] | None) -> int:
     """See :meth:`bench.sweep.Sweep.main`."""
-    words, path = sys.argv[1:] if argv is None else argv, Path(sys.argv[0])
     sweep = titled(sweep, sys.modules["__main__"])
+    return run_script(argv, parse_sweep, partial(launch, sweep), partial(help_of, sweep))
+
+
+def run_script(
+    argv: Sequence[str] | None,
+    parse: Callable[[Sequence[str]], Spec[How]],
+    start: Callable[[Spec[How], Path], int],
+    describe: Callable[[Path, str], str],
+) -> int:
+    """Run ``python FILE`` for a sweep or a study, and return the exit code. ``--help`` ends the process.
+
+    Args:
+        argv: the words after the name of the script; None for those of this process.
+        parse: reads them.
+        start: runs the script at a path with what they gave.
+        describe: returns the help of the script at a path, for the command that called it.
+    """
+    words, path = sys.argv[1:] if argv is None else argv, Path(sys.argv[0])
 
     def run() -> int:
-        given = parse_sweep(words)
-        return launch(sweep, replace(given, running=replace(given.running, began=process_start())), path)
+        given = parse(words)
+        return start(replace(given, running=replace(given.running, began=process_start())), path)
 
-    if asks_for_help(words):  # the rest of the script must not go on as if the sweep had run
-        raise SystemExit(exit_code(lambda: print(help_of(sweep, path, f"python {path}"))))
+    if asks_for_help(words):  # the rest of the script must not go on as if its trials had run
+        raise SystemExit(exit_code(lambda: print(describe(path, f"python {path}"))))
     return exit_code(run)

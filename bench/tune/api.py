@@ -15,6 +15,7 @@ import msgspec
 from ..bundle.loading import unchanging
 from ..errors import EXIT_HARNESS, EXIT_VALID, EXIT_VIOLATION, worst_exit
 from ..execution.runner import stop_on_sigterm
+from ..exits import EXIT_INTERRUPTED
 from ..literal import escaped_output
 from ..provenance import provenance
 from ..report.sentences import lost_hosts
@@ -48,8 +49,6 @@ from .study import Study
 from .sustained import Sustaining
 from .system_limits import to_paste
 from .width import Generations
-
-EXIT_INTERRUPTED = 130
 
 
 class Tuning:

@@ -5,11 +5,11 @@ from __future__ import annotations
 import sys
 from collections.abc import Sequence
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from types import ModuleType
 
-from ..exits import exit_code
-from ..options import asks_for_help, options_text
+from ..options import options_text
 from ..runtime.address import probe
 from ..spec.command_lines import parse_study, study_parameters
 from ..spec.keywords import title_of
@@ -17,6 +17,7 @@ from ..spec.layers import Spec
 from ..spec.study_options import TuneOptions
 from ..spec.trial_options import of_cells
 from ..sweep.preparing import script_name
+from ..sweep.script_command import run_script
 from .api import execute
 from .described import settled, settled_by
 from .study import Study
@@ -50,13 +51,5 @@ def help_of(study: Study, command: str) -> str:
 
 def main(study: Study, argv: Sequence[str] | None = None) -> int:
     """Run a study as a script that takes the options of ``bench tune``, and return the exit code."""
-    words, path = sys.argv[1:] if argv is None else argv, Path(sys.argv[0])
     study = titled(study, sys.modules["__main__"])
-
-    def run() -> int:
-        if asks_for_help(words):
-            print(help_of(study, f"python {path}"))
-            return 0
-        return launch(study, parse_study(words), path)
-
-    return exit_code(run)
+    return run_script(argv, parse_study, partial(launch, study), lambda _, command: help_of(study, command))

@@ -128,7 +128,7 @@ def test_a_share_of_conflicts_replaces_the_skewed_keys_of_a_script(keys: dict[st
 
 def test_both_ways_to_run_a_study_have_the_same_help() -> None:
     lines = ['"""Batch?"""', "from bench.tune import Study, main", "study = Study.of('raft', {'max_entries': (1, 8)})"]
-    Path("batch.py").write_text("\n".join([*lines, "if __name__ == '__main__': main(study)"]))
+    Path("batch.py").write_text("\n".join([*lines, "if __name__ == '__main__': main(study); print('went on')"]))
     script, verb = python("batch.py", "--help"), python("-m", "bench", "tune", "batch.py", "--help")
     assert "Batch?" in verb.stdout
     assert verb.stdout.splitlines()[1:] == script.stdout.splitlines()[1:]
