@@ -35,7 +35,7 @@ class _Hook:
 
 @contextmanager
 def declaring() -> Iterator[None]:
-    """Decorates a declaration. Its :class:`UsageError` can be caught as usual, and otherwise ends the script with 2."""
+    """Decorates a declaration. Its :class:`UsageError` can still be caught, and otherwise ends the script with 2."""
     try:
         yield
     except UsageError as error:

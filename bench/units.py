@@ -18,7 +18,7 @@ _SIZE = re.compile(r"\s*([0-9]{1,30}|[0-9]{0,30}\.[0-9]{1,30})\s*((?i:[kmg]i?)?B
 """The B must be a capital, because ``100Mb`` usually means bits."""
 
 MUCH = 100
-"""Times the usual value from which a bare number is hardly meant in seconds."""
+"""A bare number that is this many times its typical value is hardly meant in seconds."""
 
 
 class UnitMissing(UsageError):
@@ -82,23 +82,23 @@ def parse_size(text: str, what: str = "size") -> int:
     return int(size)
 
 
-def check_seconds(name: str, text: str, usual_s: float) -> None:
+def check_seconds(name: str, text: str, typical_s: float) -> None:
     """Ask for the unit of bare numbers (``75``, ``150..300``) that make no sense in seconds, as milliseconds do not.
 
     Args:
         name: of what is given, for the question.
         text: as typed; what has a unit is meant as it stands.
-        usual_s: the largest usual value; 0 if there is none to compare with.
+        typical_s: the largest typical value, such as a default; 0 if there is none to compare with.
 
     Raises:
         UnitMissing: the question.
     """
     parts = [part.strip() for part in re.split(r"\.\.|,", text)]
     bare = [part for part in parts if re.fullmatch(r"\d+(?:\.\d*)?", part)]
-    if bare and usual_s > 0 and min(map(float, bare)) >= max(10.0, MUCH * usual_s):
+    if bare and typical_s > 0 and min(map(float, bare)) >= max(10.0, MUCH * typical_s):
         each = ("..".join(f"{part}{unit}" if part in bare else part for part in parts) for unit in ("s", "ms"))
-        usual = rounded_duration(usual_s)
-        raise UnitMissing(f"{name} {text}: {' or '.join(each)}? Write the unit; a typical value is {usual}")
+        typical = rounded_duration(typical_s)
+        raise UnitMissing(f"{name} {text}: {' or '.join(each)}? Write the unit; a typical value is {typical}")
 
 
 def exact_duration(ns: int) -> str:

@@ -6,6 +6,7 @@ import importlib
 from collections.abc import Iterable, Iterator
 
 from .. import limits
+from ..spec.declaration import Option
 from .docstrings import markdown
 
 DEFINITIONS = {
@@ -61,7 +62,6 @@ def pages() -> dict[str, tuple[str, str]]:
 
 def _options() -> str:
     from ..spec.command_lines import study_parameters, sweep_parameters
-    from ..spec.declaration import Layer
     from ..spec.flags import help_of
     from ..spec.study_options import TuneOptions
     from ..spec.sweep_options import Options
@@ -69,30 +69,47 @@ def _options() -> str:
 
     lines = ["# Options", "", "Written from their declarations by `python -m bench.reference`; do not edit.", ""]
     lines += [
-        "Each option takes the text of the command line in Python too, and a number may be one of numpy. An option",
-        "with an entry under *axis* can be varied: a *setting* is what you choose, and a *condition* what you meet.",
+        "The *keyword* is the name of an option in Python. It takes the text of the command line, and what *value*",
+        "lists. A number may be one of numpy.",
+        "",
+        "## Trials",
+        "",
+        "`bench run` and `bench.run_trial` take these, and sweeps and studies give most to every cell. An option with",
+        "an entry under *axis* can be varied: a *setting* is what you choose, and a *condition* is what you meet.",
+        "`bench run --help` has further options for the output, the cluster and a server that you already run.",
     ]
-    sections: tuple[tuple[str, type[Layer], dict[str, str]], ...] = (
-        ("Trials", TrialOptions, {}),
-        ("Sweeps", Options, {"--variant": "variants"}),
-        ("Studies", TuneOptions, {"--across": "across"}),
-    )
-    flags = {each.opts[0]: each for each in (*sweep_parameters(), *study_parameters())}
-    for heading, layer, of_the_grid in sections:
-        lines += ["", f"## {heading}", "", "| flag | keyword | value | axis | meaning |", "|---|---|---|---|---|"]
-        rows = [
-            (f"`{flag}`", f"`{keyword}`", f"`{flags[flag].metavar}`", "", flags[flag].help or "")
-            for flag, keyword in of_the_grid.items()
+    declared = TrialOptions.declared().values()
+    for section in dict.fromkeys(each.section for each in declared):
+        lines += ["", f"### {section}", "", "| flag | keyword | value | axis | meaning |", "|---|---|---|---|---|"]
+        lines += [_row(*_named(each), each.axis or "", help_of(each)) for each in declared if each.section == section]
+    for heading, script, layer, flags, keywords in (
+        ("Sweeps", "Sweep.of", Options, sweep_parameters(), {"variant": ("`variants`", "text, or a list")}),
+        ("Studies", "Study.of", TuneOptions, study_parameters(), {"across": ("`across`", "a dictionary of lists")}),
+    ):
+        lines += ["", f"## {heading}", "", f"`{script}` takes those that have a keyword. The others concern one run."]
+        lines += ["", "| flag | keyword | value | meaning |", "|---|---|---|---|"]
+        lines += [
+            _row(f"`{each.opts[0]}`", *keywords[each.name], each.help or "") for each in flags if each.name in keywords
         ]
         for each in layer.declared().values():
-            keyword = "" if each.one_run and layer is not TrialOptions else f"`{each.keyword}`"
-            takes = each.type.takes + ", or a list" * each.repeated
+            flag, keyword, takes = _named(each)
+            lines.append(_row(flag, *(("", "") if each.one_run else (keyword, takes)), help_of(each)))
             if each.shorthand is not None:
-                rows.append((f"`{each.shorthand.flag}`", "", "none", "", each.shorthand.help))
-            rows.append((f"`{each.flag}`", keyword, takes, each.axis or "", help_of(each)))
-        for row in rows:
-            lines.append(f"| {' | '.join(' '.join(cell.split()).replace('|', '&#124;') for cell in row)} |")
+                keyword = "" if each.one_run else f"`{each.keyword}={each.shorthand.value!r}`"
+                lines.append(_row(f"`{each.shorthand.flag}`", keyword, "", each.shorthand.help))
     return "\n".join(lines) + "\n"
+
+
+def _named(option: Option) -> tuple[str, str, str]:
+    """The flags of an option, its keyword, and what that takes."""
+    if option.off:  # the help describes the flag, which is the opposite of the keyword
+        return f"`{option.flag}`", f"`{option.keyword}=False`", ""
+    flags = f"`{option.flag}`" + f", `--no-{option.flag[2:]}`" * option.negatable
+    return flags, f"`{option.keyword}`", option.type.takes + ", or a list" * option.repeated
+
+
+def _row(*cells: str) -> str:
+    return f"| {' | '.join(' '.join(cell.split()).replace('|', '&#124;') for cell in cells)} |"
 
 
 def _questions() -> str:

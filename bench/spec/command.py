@@ -66,16 +66,17 @@ def command_of(trial: Trial, typed: TrialOptions | None = None, address: str | N
 
 def options_of(trial: Trial, typed: TrialOptions | None = None) -> TrialOptions:
     """The options in which a trial differs from its defaults; see :func:`command_of`."""
-    usual = Trial(protocol=trial.protocol)
+    default = Trial(protocol=trial.protocol)
     if subject_of(trial.protocol).takes_bin:
-        usual = msgspec.structs.replace(usual, workload=programs.default_workload(trial.workload.kind, trial.nodes))
+        load = programs.default_workload(trial.workload.kind, trial.nodes)
+        default = msgspec.structs.replace(default, workload=load)
     values: dict[str, Any] = {}
     for name, each in TrialOptions.declared().items():
         if each.into and each.only in ("", trial.runtime):  # the other runtime's options would be refused
             value = attrgetter(each.into)(trial)
-            if name in ALWAYS or value != attrgetter(each.into)(usual):
+            if name in ALWAYS or value != attrgetter(each.into)(default):
                 values[name] = value
-    values |= _load(trial, usual) | _network(trial, typed or TrialOptions()) | _faults(trial) | _parameters(trial)
+    values |= _load(trial, default) | _network(trial, typed or TrialOptions()) | _faults(trial) | _parameters(trial)
     if trial.connect is not None:
         values["nodes"] = None
     if not trial.derives_liveness:
@@ -85,7 +86,7 @@ def options_of(trial: Trial, typed: TrialOptions | None = None) -> TrialOptions:
     return TrialOptions(**values)
 
 
-def _load(trial: Trial, usual: Trial) -> dict[str, Any]:
+def _load(trial: Trial, default: Trial) -> dict[str, Any]:
     workload = trial.workload
     values: dict[str, Any] = {
         "rate": workload.rate,
@@ -96,7 +97,7 @@ def _load(trial: Trial, usual: Trial) -> dict[str, Any]:
     }
     if workload.rate is None:
         values["arrival"] = None
-        if trial.connect is not None or usual.workload.rate is not None:  # those have an open loop by default
+        if trial.connect is not None or default.workload.rate is not None:  # those have an open loop by default
             values["threads"] = workload.threads
     if workload.conflict_share is not None:
         values["keys"] = None

@@ -30,7 +30,7 @@ class Running(Layer):
     changes: Sequence[str] = ()
 
     # fmt: off
-    no_decide: bool = option(SIZE, Flag(), "Do not race, although the script asks for it.", unset=False, one_run=True)
+    no_decide: bool = option(SIZE, Flag(), "Turn off --decide if the script asks for it.", unset=False, one_run=True)
     jobs: int | None = option(
         WHERE, Whole(least=1), "Trials that run in parallel.",
         default="as many as there are CPUs for", resumes=True,

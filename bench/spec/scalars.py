@@ -261,7 +261,7 @@ class Choice(Text):
 
     def __init__(self, noun: str, names: Iterable[str]) -> None:
         self.noun, self.names = noun, tuple(names)
-        self.metavar, self.takes = "|".join(self.names), " or ".join(self.names)
+        self.metavar, self.takes = "|".join(self.names), f"{', '.join(self.names[:-1])} or {self.names[-1]}"
 
     def read(self, given: Any, name: str) -> str:
         """See :meth:`Type.read`."""

@@ -85,7 +85,8 @@ class Options(Running):
         default="all", one_run=True, resumes=True,
     )
     budget_s: float | None = option(
-        SIZE, Seconds(least=0), "Total time. Without --seeds or --decide, seeds are added until it is spent.",
+        SIZE, Seconds(least=0),
+        "Time limit of the sweep. Without --seeds or --decide, seeds are added until it is spent.",
         default="the script's",
     )
     service: str | None = option(

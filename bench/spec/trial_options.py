@@ -71,7 +71,7 @@ class TrialOptions(Layer):
     )
     liveness: int | None = option(
         TRIAL, Time(), "Time allowed for recovery after all faults are healed.",
-        default="10, or as needed", into="liveness",
+        default="10s, or longer if needed", into="liveness",
     )
     param: tuple[tuple[str, Any], ...] = option(
         TRIAL, Parameter(), "A parameter of the protocol; repeatable.",
@@ -84,7 +84,9 @@ class TrialOptions(Layer):
         default="none", metavar="NAME", into="mutant", real=False, torture=True,
     )
     service: str | ServiceTimes | None = option(
-        TRIAL, Service(), "Service times: fixed, or calibrated from this machine's floor (sim).",
+        TRIAL, Service(),
+        "Simulated time to handle a message or to sync a disk: fixed, or calibrated from what 'bench floor --save' "
+        "measured on this machine.",
         default="default", only="sim", real=False, one_run=True,
     )
 
@@ -93,7 +95,7 @@ class TrialOptions(Layer):
         default="8", axis=CONDITION, into="workload.clients",
     )
     threads: int | None = option(
-        LOAD, Whole(), "Closed loops per client.",
+        LOAD, Whole(), "Requests that each client keeps in flight (closed loop).",
         default="1", axis=CONDITION, into="workload.threads", rivals=("rate", "arrival"),
     )
     rate: float | None = option(
@@ -113,13 +115,13 @@ class TrialOptions(Layer):
         default="the workload's",
     )
     write_share: float | None = option(
-        LOAD, Share(), "Share of writes, from 0 to 1; the rest are reads. Replaces --workload and --mix.",
+        LOAD, Share(), "Share of writes, from 0 to 1; the rest are reads. Give it instead of --workload or --mix.",
         default="the workload's", axis=CONDITION, rivals=("workload", "mix"),
     )
     conflict_share: float | None = option(
         LOAD, Share(),
-        "Share of requests, from 0 to 1, that go to one key; the rest go to keys that no other client uses. Replaces "
-        "--keys and --distribution.",
+        "Share of requests, from 0 to 1, that go to one key; the rest go to keys that no other client uses. Give it "
+        "instead of --keys and --distribution.",
         default="all clients share all keys", axis=CONDITION, rivals=("keys", "distribution", "skew", "zipf"),
     )
     keys: int | None = option(
@@ -242,11 +244,11 @@ class TrialOptions(Layer):
     )
     nemesis_interval: int | None = option(
         FAULTS, Time(typical_s=0.5), "Mean time between random faults.",
-        default="0.5", axis=CONDITION,
+        default="500ms", axis=CONDITION,
     )
     nemesis_length: int | None = option(
         FAULTS, Time(typical_s=0.4), "Mean length of a random fault.",
-        default="0.4", axis=CONDITION,
+        default="400ms", axis=CONDITION,
     )
     torture: bool | None = option(
         FAULTS, Flag(),
@@ -266,7 +268,7 @@ class TrialOptions(Layer):
     )
 
     check_budget: float | None = option(
-        OUTPUT, Seconds(), "Seconds per checker.",
+        OUTPUT, Seconds(), "Time limit of each checker, after which its verdict is unknown.",
         default="20", into="check_budget_s", torture=True,
     )
     invariants: bool | None = option(
@@ -291,16 +293,17 @@ class TrialOptions(Layer):
         default="none", metavar="FILE", real=False,
     )
     args: str | None = option(
-        PROGRAM, Text(), "Its arguments, as in a shell.",
+        PROGRAM, Text(), "Arguments of the program, as in a shell.",
         default="none", real=False,
     )
     env: tuple[str, ...] = option(
         PROGRAM, Variable(),
-        "An environment variable for it, whose value is not stored; repeatable. NAME alone passes on your own.",
+        "An environment variable for the program, whose value is not stored; repeatable. NAME alone passes on its "
+        "value from your environment.",
         default="none", repeated=True, adds=True, real=False,
     )
     files: tuple[str, ...] = option(
-        PROGRAM, Text(), "A file or folder that it needs; repeatable.",
+        PROGRAM, Text(), "A file or folder that the program needs; repeatable.",
         default="none", flag="--with", metavar="PATH", repeated=True, real=False,
     )
     log_mb: float | None = option(
