@@ -34,7 +34,7 @@ def test_runs_that_begin_in_the_same_second_have_their_own_folders(monkeypatch: 
     monkeypatch.setattr(preparing, "default_folder", lambda name: Path("runs/now"))  # the clock does not advance
     sweeps = [bench.run_sweep("raft", latency=latency, **SMALL) for latency in ("1ms", "5ms")]
     study = bench.run_study("raft", {"max_entries": [1, 2]}, want="p50", candidates=2, confirm=2, **SMALL)
-    assert [Path(each.folder).name for each in (*sweeps, study)] == ["now", "now-2", "now-3"]
+    assert [Path(each).name for each in (*(one.folder for one in sweeps), study.folder)] == ["now", "now-2", "now-3"]
     assert [len(bench.load(each.folder)) for each in sweeps] == [1, 1]
 
 
