@@ -21,6 +21,7 @@ import pytest
 from .checkers import harm as harms
 from .console import Console
 from .errors import EXIT_VALID, HarnessError, UsageError, unknown_name
+from .metrics.catalog import THROUGHPUT
 from .report.sentences.phrases import as_sentence, what_it_did
 from .report.sentences.unresolved import open_text
 from .results.columns import extra
@@ -30,8 +31,10 @@ from .single.trials import Run, run_trial
 from .single.violation import print_violation
 from .spec.command import command_of
 from .spec.scalars import Whole, plain
+from .spec.sharing import Shared, sharing
 from .subject import protocol_of, subject_of
 from .summary import Group, Summary
+from .summary.aim import aim_of
 from .summary.goals import Goal, column_in_goal, goal_of
 from .summary.judging import Outcome
 from .summary.metrics import short_names, stored_measure
@@ -136,8 +139,10 @@ class Gate:
         try:
             column, goal = _column(metric), _goal(want)
             rounds, options = _checked(rounds, options)
+            aim = aim_of(want, [(THROUGHPUT if column == TIME_PER_OPERATION else column, None)])
             for index in range(rounds):
-                run = self._round(protocol, index, options)
+                with sharing(Shared(aim=aim)):
+                    run = self._round(protocol, index, options)
                 if run.result.exit_code() != EXIT_VALID:
                     pytest.fail(_failure(run), pytrace=False)
                 runs.append(run)

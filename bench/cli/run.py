@@ -154,9 +154,13 @@ def command(
     from ..results.single_runs import check_runs
     from ..runtime.address import probe
     from ..spec.resolving import trial_of
+    from ..spec.sharing import Shared, sharing
+    from .compare import read_baseline, shares
 
     options = replace(options, protocol=protocol_of(first))
-    trial = trial_of(options)
+    before = None if baseline is None else read_baseline(baseline, force)
+    with sharing(Shared() if before is None else Shared(before.derived)):
+        trial = trial_of(options)
     output = Output(json_to, not no_store, quiet, force=force, shrink=shrink, fail_on_harm=fail_on_harm, notes=notes)
     if explain:
         from ..explanation import check_explainable
@@ -167,10 +171,8 @@ def command(
         raise UsageError(
             f"--{'tolerate' if tolerate else 'force'} applies only to a comparison: give --baseline RUN too"
         )
-    if baseline is not None:
-        from .compare import read_baseline, shares
-
-        output = replace(output, baseline=read_baseline(baseline, force), tolerated=shares(tolerate))
+    if before is not None:
+        output = replace(output, baseline=before, tolerated=shares(tolerate))
     if shrink and (no_store or trial.runtime != "sim"):
         raise UsageError(
             "--shrink applies only to simulated runs that are stored: for a live run, 'bench shrink RUN' afterwards"

@@ -23,6 +23,7 @@ from ..results.harmed import Harmed
 from ..stats.significance import FEWEST
 from ..summary.outcomes import OVERLOAD, outcomes_of
 from ..trial import promises
+from ..trial.derived import in_words
 from ..units import plural
 from .changes import Change, Pair
 from .differences import Difference, differences
@@ -68,6 +69,7 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True):
         differences: every way in which the trials of the two sides differ, other than their code and seeds.
         held_up: the trials that their machine held up long enough to change a compared metric.
         other_rules: the sides have different values of ``metrics_version``, so only their violations are compared.
+        other_defaults: the derived values in which they differ, in words. Only their violations are compared then too.
     """
 
     before: str
@@ -82,6 +84,7 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True):
     differences: tuple[Difference, ...] = ()
     held_up: tuple[HeldUp, ...] = ()
     other_rules: bool = False
+    other_defaults: tuple[str, ...] = ()
 
     @property
     def same_conditions(self) -> bool:
@@ -128,7 +131,7 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True):
         codes = [EXIT_VIOLATION if violated else EXIT_THRESHOLD for violated in new]
         codes += [EXIT_THRESHOLD] * bool(self.regressions)
         left_open = not codes and (self.unmeasured or self.undecided)
-        codes += [EXIT_UNKNOWN] * bool(self.missing or self.other_rules or left_open)
+        codes += [EXIT_UNKNOWN] * bool(self.missing or self.other_rules or self.other_defaults or left_open)
         return worst_exit(codes)
 
     def __repr__(self) -> str:
@@ -188,7 +191,9 @@ def compare(
             f"{_unmatched(before, after)}"
         )
     if other_rules:
-        return _only_violations(before, after, common, alpha, notes)
+        return msgspec.structs.replace(_only_violations(before, after, common, alpha, notes), other_rules=True)
+    if unlike := _other_defaults(before, after):
+        return msgspec.structs.replace(_only_violations(before, after, common, alpha, notes), other_defaults=unlike)
     if before.code == after.code:
         notes.append(f"Both sides ran the same code of quorumbench ({before.code}).")
     notes += _identical(before, after, common)
@@ -230,8 +235,14 @@ def _other_rules(before: Side, after: Side) -> bool:
     return bool(old and new) and old != new
 
 
+def _other_defaults(before: Side, after: Side) -> tuple[str, ...]:
+    old, new = before.derived.values(), after.derived.values()
+    names = (name for name in old if new.get(name, old[name]) != old[name])
+    return tuple(f"{in_words(name, old[name])} against {in_words(name, new[name])}" for name in names)
+
+
 def _only_violations(before: Side, after: Side, cells: Sequence[str], alpha: float, notes: list[str]) -> Comparison:
-    """The comparison of sides that were measured by different rules. A new violation counts under any of them."""
+    """The comparison of sides whose metrics cannot be compared. A new violation counts under any rules and any load."""
     verdicts = (_verdicts(before, after, cell, more_void=False) for cell in cells)
     return Comparison(
         before=before.name,
@@ -242,7 +253,6 @@ def _only_violations(before: Side, after: Side, cells: Sequence[str], alpha: flo
         verdicts=tuple(each for each in verdicts if each.after["violated"] and not each.before["violated"]),
         changes=(),
         notes=tuple(notes),
-        other_rules=True,
     )
 
 

@@ -26,6 +26,7 @@ from ..summary.sweeps import measures_of, summarize
 from ..summary.thresholds import Threshold
 from ..trial import Result
 from ..trial.capacity import MAX, RATE
+from ..trial.derived import Derived
 from ..units import plural
 
 RESULT = "result.json"
@@ -70,6 +71,11 @@ class Side:
             probes={names.get(name, name): trials for name, trials in self.probes.items()},
             meanings={names.get(name, name): meaning for name, meaning in self.meanings.items()},
         )
+
+    @property
+    def derived(self) -> Derived:
+        """The duration, rate and keys that were derived for its trials."""
+        return Derived.of(*(each.spec.derived_values for trials in self.cells.values() for each in trials))
 
     @property
     def code(self) -> str:

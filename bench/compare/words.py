@@ -29,6 +29,10 @@ OVERLAPPING = (
     "An estimate got worse, but the ranges of the two sides overlap. With a higher --rate on both sides, the "
     "trials could tell."
 )
+OTHER_DEFAULTS = (
+    "UNKNOWN: the two sides derived different loads ({}), so run the later one with --baseline, which takes the "
+    "baseline's values"
+)
 OTHER_RULES = (
     "UNKNOWN: the two sides were measured by different rules (metrics_version), so record the baseline again with this "
     "release"
@@ -126,7 +130,7 @@ def lines(found: Comparison) -> Iterator[tuple[str, str]]:
             yield "bad", f"verdict worse: {verdict_text(each)}"
         else:
             yield gain, f"verdict {'changed' if conditions else 'better'}: {verdict_text(each)}"
-    if not changed and not found.other_rules:
+    if not changed and not found.other_rules and not found.other_defaults:
         yield "plain", f"verdicts: no change in {plural(len(found.verdicts), 'cell')}"
     for each in found.verdicts:
         yield from (("note", text) for text in _harm(each))
@@ -234,6 +238,8 @@ def _finding(found: Comparison) -> tuple[str, str]:
     if code == 3:
         if found.other_rules:
             return "bad", OTHER_RULES
+        if found.other_defaults:
+            return "bad", OTHER_DEFAULTS.format(listed(found.other_defaults))
         if found.missing:
             return "bad", "UNKNOWN: not every cell is on both sides"
         if found.unmeasured:

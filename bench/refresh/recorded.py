@@ -8,11 +8,12 @@ from pathlib import Path
 from ..errors import UsageError
 from ..results.grid import Cell, Point, frozen
 from ..spec.command_lines import parse_sweep
+from ..spec.sharing import Shared
 from ..spec.sweep_options import Options
 from ..sweep import Sweep, load, scripts
 from ..sweep.described import settled
+from ..sweep.expanding import cell_at, expand_grid
 from ..sweep.published import Published, Ran
-from ..sweep.publishing import cell_at
 
 
 def point_of(ran: Ran) -> Point:
@@ -28,6 +29,7 @@ class Recorded:
         grid: today's cells, with the ``absent`` ones in their recorded places.
         absent: recorded cells that only ran live and that the script leaves out here, as it does with a server that
             is not installed.
+        shared: what all of today's cells have in common.
     """
 
     record: Published
@@ -36,6 +38,7 @@ class Recorded:
     options: Options
     grid: list[Cell]
     absent: list[Cell]
+    shared: Shared
 
     @classmethod
     def load(cls, record: Published) -> Recorded:
@@ -52,20 +55,21 @@ class Recorded:
             raise UsageError(f"the recorded command is invalid: {record.command}: {error}") from None
         sweep, options = settled(sweep, replace(given, running=replace(given.running, script=record.words[2])))
         sweep = sweep.under(options)
-        grid = sweep.cells(options.overrides)[: options.cells]
+        whole = expand_grid(sweep, sweep.resolve(options))
+        grid = whole.cells[: options.cells]
         offered, absent = [cell.point for cell in grid], []
         for index, ran in enumerate(record.cells):
             if ran.live and not ran.seeds and point_of(ran) not in offered:
                 try:
-                    cell = cell_at(sweep, point_of(ran), index, options.overrides)
+                    cell = cell_at(sweep, point_of(ran), options.overrides, whole.shared)
                 except UsageError:  # the script no longer knows these values, so its grid has changed
                     continue
                 absent.append(replace(cell, enough=sweep.enough and sweep.enough(**cell.point)))
                 grid.insert(index, absent[-1])
         grid = [replace(cell, index=index) for index, cell in enumerate(grid)]
-        return cls(record, script, sweep, options, grid, absent)
+        return cls(record, script, sweep, options, grid, absent, whole.shared)
 
     def cell(self, point: Point, index: int) -> Cell:
         """The cell at a point of the grid, or at one that a search added."""
         found = next((cell for cell in self.grid if cell.point == point), None)
-        return replace(found or cell_at(self.sweep, point, index, self.options.overrides), index=index)
+        return replace(found or cell_at(self.sweep, point, self.options.overrides, self.shared), index=index)

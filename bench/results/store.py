@@ -24,6 +24,7 @@ from ..runtime.calibration import Calibration
 from ..stats.looks import Precision
 from ..trial import Result
 from ..trial.capacity import Capacity
+from ..trial.derived import Derived
 from . import bulk, mirror
 from .columns import flat, schema_of
 from .files import damage, has_content, report_damage, warn_once
@@ -122,6 +123,7 @@ class Description(msgspec.Struct, frozen=True, kw_only=True):
         ended_early: trials are missing because the cluster failed.
         variants: the values of the axis ``protocol`` that are labels of ``--variant``.
         choose, titles, shares, maximised: as the script declares them; see :class:`bench.sweep.Sweep`.
+        derived: the duration, rate and keys that were derived for all cells. Resuming keeps them where it can.
         hidden_axes: axes whose columns hold the built-in metric of that name. Only sweeps up to 0.6.0 have any.
     """
 
@@ -159,6 +161,7 @@ class Description(msgspec.Struct, frozen=True, kw_only=True):
     titles: dict[str, str] = {}
     shares: tuple[str, ...] = ()
     maximised: tuple[str, ...] = ()
+    derived: Derived = Derived()
     hidden_axes: tuple[str, ...] = ()
 
     def variant_at(self, point: Point) -> str:

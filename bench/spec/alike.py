@@ -21,6 +21,7 @@ from ..workload.common import common_load
 from ..workload.maelstrom import LIN_KV, WORKLOADS
 from .building import programs
 from .experiment import Experiment
+from .sharing import present
 from .trial_options import TrialOptions
 
 OURS = {LIN_KV: None, "txn-list-append": "list-append"}
@@ -51,7 +52,7 @@ def with_our_workload(cell: TrialOptions, subject: Subject) -> TrialOptions:
 
 def alike(trial: Trial, cell: TrialOptions, experiment: Experiment) -> Trial:
     """The trial of a cell, with the load, the links, the clients' timers and their regions of the other cells."""
-    subjects = experiment.subjects
+    subjects = list(map(subject_of, present().protocols)) or experiment.subjects
     if len(subjects) > 1:
         trial = _with_links_of_servers(with_same_load(trial, [each.name for each in subjects]), subjects)
         if experiment.compares:

@@ -10,6 +10,7 @@ from typing import Any
 import msgspec
 
 from ..bundle import families
+from ..errors import UsageError
 from ..faults.repeats import format_faults
 from ..faults.spec import Nemesis
 from ..network.latency import Constant
@@ -18,6 +19,7 @@ from ..network.placement import in_turn, region_runs
 from ..network.presets import NETWORKS
 from ..subject import subject_of
 from ..trial import Trial
+from ..trial.derived import CLOSED_LOOP, Derived
 from ..trial.timing import timing_of
 from ..trial.torture import torture
 from ..workload.loads import REGISTER, other_mixes
@@ -25,6 +27,7 @@ from ..workload.maelstrom import PREFIX
 from ..workload.spec import SKEWED, YCSB, Workload
 from .building import programs
 from .building.network import MEASURED
+from .deriving import Aim, derive
 from .structures import Places
 from .trial_options import TrialOptions
 
@@ -34,7 +37,7 @@ ALWAYS = ("runtime", "duration", "seed")
 
 def same_trial(one: Trial, other: Trial) -> bool:
     """Whether both are the same run; a trial read from a file has lists where the original had tuples."""
-    return msgspec.json.encode(one, order="deterministic") == msgspec.json.encode(other, order="deterministic")
+    return one.key("") == other.key("") and one.host_round_trip == other.host_round_trip
 
 
 def param_options(params: Mapping[str, Any]) -> str:
@@ -87,7 +90,7 @@ def options_of(trial: Trial, typed: TrialOptions | None = None) -> TrialOptions:
 
 
 def _load(trial: Trial, default: Trial) -> dict[str, Any]:
-    workload = trial.workload
+    workload, unasked = trial.workload, _unasked(trial)
     values: dict[str, Any] = {
         "rate": workload.rate,
         "conflict_share": workload.conflict_share,
@@ -99,11 +102,24 @@ def _load(trial: Trial, default: Trial) -> dict[str, Any]:
         values["arrival"] = None
         if trial.connect is not None or default.workload.rate is not None:  # those have an open loop by default
             values["threads"] = workload.threads
+        elif unasked.rate != CLOSED_LOOP:
+            values["clients"] = workload.clients
+    if unasked.keys not in (None, workload.keys):
+        values["keys"] = workload.keys
     if workload.conflict_share is not None:
         values["keys"] = None
     if workload.distribution not in SKEWED:
         values["skew"] = None
     return values | _operations(workload)
+
+
+def _unasked(trial: Trial) -> Derived:
+    """The rate and the keys that the trial would get if its command left them out."""
+    marks = Derived(rate=trial.workload.rate or CLOSED_LOOP, keys=trial.workload.keys)
+    try:
+        return derive([msgspec.structs.replace(trial, derived=marks)], Aim(), Derived())
+    except UsageError:  # a stored trial whose parameters this version does not have
+        return Derived()
 
 
 def _operations(workload: Workload) -> dict[str, Any]:

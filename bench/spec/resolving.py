@@ -14,10 +14,11 @@ from .alike import alike, beside_a_program, with_our_workload
 from .axes import PROTOCOL
 from .building import programs
 from .building.tour import toured
-from .building.trial import build, drawn
+from .building.trial import draft, drawn, finished
 from .building.workload_file import expanded
-from .defaults import nodes_of, with_defaults
+from .defaults import nodes_of, with_defaults, with_derived
 from .experiment import Experiment, Purpose
+from .sharing import present, shared_by, sharing
 from .trial_options import TrialOptions
 
 
@@ -39,11 +40,13 @@ def trial_at(experiment: Experiment, point: Point) -> Trial:
     tour: Tour | None = None
     if cell.torture and subject.real:
         cell, tour = toured(cell, subject, nodes_of(cell, experiment))
-    cell = with_defaults(cell if cell.torture else expanded(cell), experiment)
+    typed = cell if cell.torture else expanded(cell)
+    cell = with_defaults(typed, experiment)
     if cell.torture:
         return alike(drawn(cell, subject), given, experiment)
     applying.check_runtime(cell)
-    trial = build(with_our_workload(cell, subject) if beside else cell, subject)
+    cell = with_our_workload(cell, subject) if beside else cell
+    trial = finished(with_derived(draft(cell, subject), typed, cell), cell, subject)
     return alike(trial if tour is None else msgspec.structs.replace(trial, tour=tour), given, experiment)
 
 
@@ -53,7 +56,10 @@ def trials_of(experiment: Experiment) -> list[Trial]:
     Raises:
         UsageError: one of them cannot be given these options.
     """
-    return [trial_at(experiment, {PROTOCOL: name}) for name in experiment.protocols]
+    points = [{PROTOCOL: name} for name in experiment.protocols]
+    alone = [trial_at(experiment, point) for point in points]
+    with sharing(shared_by(alone, present().aim)):
+        return [trial_at(experiment, point) for point in points]
 
 
 def trial_of(options: TrialOptions, purpose: Purpose = "run") -> Trial:

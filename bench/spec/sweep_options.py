@@ -9,6 +9,7 @@ from typing import Literal
 
 from .. import limits
 from ..options import EXPLAIN_HELP, FULL_TABLE_HELP
+from ..trial.derived import Derived
 from .declaration import Shorthand, option
 from .running import OUTPUT, SIZE, WHERE, Running
 from .scalars import Flag, Megabytes, Seconds, Share, Text, Whole
@@ -28,6 +29,7 @@ class Options(Running):
         seeds_asked, live_asked: ``seeds`` and ``live`` as they were before that.
         exact: filled in: seeds were asked for and no budget was, so the sweep's own budget limits only live trials.
         reports: filled in: a report follows the trials.
+        derived: filled in: the derived values of the baseline.
     """
 
     overrides: Sequence[str] = ()
@@ -37,6 +39,7 @@ class Options(Running):
     live_asked: int | None = None
     exact: bool = False
     reports: bool = False
+    derived: Derived | None = None
 
     # fmt: off
     show: Sequence[str] = option(

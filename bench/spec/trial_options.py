@@ -61,8 +61,8 @@ class TrialOptions(Layer):
     )
     duration: int | None = option(
         TRIAL, Time(), "Length of the load.",
-        default="1s in the simulator, or 5s with faults; 10s on actors; 5s or more for a real system; 2s or more in "
-        "bench tune",
+        default="long enough for the faults, the failover and the recovery; at least 1s in the simulator, 3s on actors "
+        "and 5s for a real system",
         axis=CONDITION, into="duration", torture=True,
     )
     warmup: int | None = option(
@@ -91,7 +91,7 @@ class TrialOptions(Layer):
     )
 
     clients: int | None = option(
-        LOAD, Whole(), "Number of clients.",
+        LOAD, Whole(), "Number of clients. Without --rate, each is a closed loop.",
         default="8", axis=CONDITION, into="workload.clients",
     )
     threads: int | None = option(
@@ -100,7 +100,8 @@ class TrialOptions(Layer):
     )
     rate: float | None = option(
         LOAD, Number(), "Operations per second (open loop).",
-        default="a closed loop", axis=CONDITION, into="workload.rate",
+        default="with faults, one that every cell should sustain; otherwise a closed loop",
+        axis=CONDITION, into="workload.rate",
     )
     arrival: str | None = option(
         LOAD, Choice("arrival", ("poisson", "constant")), "Arrival process of an open loop.",
@@ -126,7 +127,7 @@ class TrialOptions(Layer):
     )
     keys: int | None = option(
         LOAD, Whole(), "Number of keys.",
-        default="16", axis=CONDITION, into="workload.keys",
+        default="16, or thousands for a ring or shards", axis=CONDITION, into="workload.keys",
     )
     distribution: str | None = option(
         LOAD, Text(), "Key distribution: uniform, zipfian, hotspot, latest or sequential.",

@@ -220,7 +220,7 @@ class Sweep:
     def cell_at(self, point: Point, overrides: Sequence[str] = ()) -> Cell:
         """Return the cell at a point. The point may lie outside the grid, as those that a search adds do."""
         sweep, options = settled_by(self, Options(overrides=overrides))
-        return expanding.cell_at(sweep, point, options.overrides)
+        return expanding.cell_at(sweep, point, options.overrides, expanding.expand_grid(sweep, options).shared)
 
     def under(self, options: Options) -> Sweep:
         """Return this sweep with the faults of ``options`` in place of its own, if the options have any."""
@@ -237,7 +237,7 @@ class Sweep:
             UsageError: an override or a cell is invalid.
         """
         sweep, options = settled_by(self, Options(overrides=overrides))
-        return expanding.expand_grid(sweep, options.overrides)[0]
+        return expanding.expand_grid(sweep, options).cells
 
     def chosen(self, options: Options) -> list[Cell]:
         """Return the cells that a run with these options would have, with their service times.

@@ -28,7 +28,7 @@ def dry_run(sweep: Sweep, options: Options) -> None:
     from ..subject import subject_of
 
     sweep, options = settled_by(sweep, options)
-    cells, options, skipped = plan(sweep, options)
+    cells, options, grid = plan(sweep, options)
     commands = {cell.label: subject_of(cell.template.protocol).commands(cell.template) for cell in cells}
     seeds, live = options.seeds or 0, options.live or 0
     precision = precision_of(sweep, options)
@@ -39,7 +39,7 @@ def dry_run(sweep: Sweep, options: Options) -> None:
     widths = [max(len(row[i]) for row in [titles, *rows]) for i in range(len(titles))]
     for row in [titles, *rows]:
         print("  ".join(text.rjust(width) for text, width in zip(row, widths, strict=True)).rstrip())
-    for each in skipped:
+    for each in grid.skipped:
         print(f"skipped {describe(each.point)}: {each.reason}")
     for label, lines in commands.items():
         if lines:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from .. import limits
 from ..durations.settings import given
@@ -17,8 +17,11 @@ from ..results.grid import Cell, Point, check_names, expand, override, resolve
 from ..results.result import check_metric
 from ..results.store import Skipped
 from ..spec.fault_axes import FaultAxes, of_script
+from ..spec.sharing import Shared, within
+from ..spec.sweep_options import Options
 from ..summary.goals import column_in_goal
 from .computed import trial_of
+from .derived import shared_by_cells
 from .fields import check_takes_axes
 from .plots import check_plots
 from .preparing import check_cells
@@ -64,27 +67,40 @@ def fault_axes(sweep: Sweep, overrides: Sequence[str]) -> FaultAxes:
     return FaultAxes((), {}) if sweep.trial is None else of_script(sweep.trial, sweep.grid, overrides, sweep.faults)
 
 
-def cell_at(sweep: Sweep, point: Point, overrides: Sequence[str] = ()) -> Cell:
+def cell_at(sweep: Sweep, point: Point, overrides: Sequence[str], shared: Shared) -> Cell:
     """Return the cell at a point. The point may lie outside the grid, as those that a search adds do."""
     faults = fault_axes(sweep, overrides)
     own = {name: [value] for name, value in point.items() if not faults.has(name)}
-    (plain,) = expand(own, sweep.trial or trial_of, parts=sweep.parts)
+    (plain,) = expand(own, within(shared, sweep.trial or trial_of), parts=sweep.parts)
     return faults.cell(plain, point)
 
 
-def expand_grid(sweep: Sweep, overrides: Sequence[str]) -> tuple[list[Cell], tuple[Skipped, ...]]:
-    """Return the cells, and the combinations that the protocol refuses. Fault axes vary fastest."""
+class Grid(NamedTuple):
+    """The cells of a sweep, the combinations that the protocol refuses, and what all cells have in common."""
+
+    cells: list[Cell]
+    skipped: tuple[Skipped, ...]
+    shared: Shared
+
+
+def expand_grid(sweep: Sweep, options: Options) -> Grid:
+    """Return the grid with the overrides of a run. Fault axes vary fastest."""
     check(sweep)
-    faults = fault_axes(sweep, overrides)
+    faults = fault_axes(sweep, options.overrides)
     refused: list[tuple[Point, Refused]] = []
-    plain = _cells_without_faults(sweep, overrides, faults, refused)
+    plain = _cells_without_faults(sweep, options.overrides, faults, refused)
     limits.CELLS.check_total(len(plain) * len(faults.points), "the grid with its faults")
+    shared = shared_by_cells(sweep, options, plain, faults)
+    if len(shared.protocols) > 1 or any(each.template.with_derived(shared.values) != each.template for each in plain):
+        refused.clear()
+        sweep = replace(sweep, trial=within(shared, sweep.trial or trial_of))
+        plain = _cells_without_faults(sweep, options.overrides, faults, refused)
     refused = [(point | each, error) for point, error in refused for each in faults.points]
     cells = [faults.cell(cell, each) for cell in plain for each in faults.points]
     check_cells(cells, sweep.runs, refused)
     refused_points = {repr(point) for point, _ in refused}
     cells = [cell for cell in cells if repr(cell.point) not in refused_points]
-    return [replace(cell, index=index) for index, cell in enumerate(cells)], skipped_of(refused, cells)
+    return Grid([replace(cell, index=index) for index, cell in enumerate(cells)], skipped_of(refused, cells), shared)
 
 
 def _cells_without_faults(

@@ -15,7 +15,7 @@ from ..errors import (
 )
 from ..results.evidence import limit_in_bytes
 from ..results.grid import Cell, calibrated
-from ..results.store import RunFolder, Skipped
+from ..results.store import RunFolder
 from ..runtime.calibration import Calibration, check_service, kept
 from ..spec.sweep_options import Options
 from ..stats.looks import Precision
@@ -23,21 +23,21 @@ from ..summary.goals import goal_of
 from ..summary.metrics import column_of
 from ..units import plural
 from . import race
-from .expanding import error_for_compute, expand_grid
+from .expanding import Grid, error_for_compute, expand_grid
 from .runtimes import as_asked, check_live
 
 if TYPE_CHECKING:
     from .api import Sweep
 
 
-def plan(sweep: Sweep, options: Options) -> tuple[list[Cell], Options, tuple[Skipped, ...]]:
-    """Return the cells of a run, its options with their numbers filled in, and the combinations that are skipped."""
+def plan(sweep: Sweep, options: Options) -> tuple[list[Cell], Options, Grid]:
+    """Return the cells of a run, its options with their numbers filled in, and the whole grid."""
     options = resolved(sweep, options)
     if sweep.measure is None and sweep.compute is None:  # a script's own metrics are not known yet
         shown_columns(sweep, options)
         goal_of(options.want or sweep.want)
-    cells, skipped = expand_grid(sweep.under(options), options.overrides)
-    cells, options = as_asked(cells[: options.cells], options)
+    grid = expand_grid(sweep.under(options), options)
+    cells, options = as_asked(grid.cells[: options.cells], options)
     if not options.seeds:
         cells = [replace(cell, index=index) for index, cell in enumerate(each for each in cells if each.lives)]
         if not cells:
@@ -45,7 +45,7 @@ def plan(sweep: Sweep, options: Options) -> tuple[list[Cell], Options, tuple[Ski
     _check_trial_limit(sweep, cells, options)
     if options.live:
         check_live(cells)
-    return calibrated(cells, calibration_of(sweep, options)), options, skipped
+    return calibrated(cells, calibration_of(sweep, options)), options, grid
 
 
 def _check_trial_limit(sweep: Sweep, cells: Sequence[Cell], options: Options) -> None:

@@ -31,6 +31,8 @@ ROUND_TRIPS = 25
 CLOSED_S = {"sim": 0.1, "ray": 1.0}
 CLOSED_OPERATIONS = 200
 """The closed loop lasts so many seconds, or so many stated service times."""
+STAND_IN_RATE = 1000.0
+"""The closed loop is built as an open one of this rate, which is high enough not to lengthen it."""
 WARM_UP = 0.2
 """The share of a probe that is not measured."""
 
@@ -47,7 +49,7 @@ def probing(build: Callable[..., Trial], runtime: str, *, timed: bool) -> Callab
     @functools.wraps(build)  # its signature says whether it takes the seed
     def trial(**point: Any) -> Trial:
         closed = point[RATE] == MAX
-        made = build(**(point | {RATE: 1.0} if closed else point))
+        made = build(**(point | {RATE: STAND_IN_RATE} if closed else point))
         made = _closed(made) if closed else made
         if timed:
             return made

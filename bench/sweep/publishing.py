@@ -19,13 +19,14 @@ from ..assessment.machine import worth_repeating
 from ..errors import UsageError, unknown_name
 from ..provenance import ROOT
 from ..report.sentences.conclusions import alike_by, recommended
-from ..results.grid import Cell, Point, calibrated, describe
+from ..results.grid import Cell, calibrated, describe
 from ..results.repeats import MOST_REPEATS, key_of
 from ..results.result import SweepResult
 from ..results.store import Description, Row, RunFolder
 from ..spec.sweep_options import Options
 from ..trial import Trial
 from .digests import grid_digest, measure_digest, script_digest
+from .expanding import cell_at, expand_grid
 from .plots import conclusion_of
 from .published import (
     ORIGIN,
@@ -165,20 +166,17 @@ def finished(sweep: Sweep, options: Options) -> SweepResult | None:
     return None if lost or result.ended_early else result
 
 
-def cell_at(sweep: Sweep, point: Point, index: int, overrides: Sequence[str] = ()) -> Cell:
-    """The cell at a point outside the grid, where a search for capacity went."""
-    return replace(sweep.cell_at(point, overrides), index=index)
-
-
 def _cells(sweep: Sweep, options: Options, ran: Description) -> tuple[list[Cell], list[Cell]]:
     """The cells of the grid, and those of the run: a search adds some, and a live run may leave some out."""
-    grid = sweep.cells(options.overrides)[: options.cells]
+    whole = expand_grid(sweep, replace(options, derived=ran.derived))
+    grid = whole.cells[: options.cells]
     cells = [replace(cell, index=at) for at, cell in enumerate(each for each in grid if ran.seeds or each.lives)]
     points = ran.points[: len(cells)] if ran.searches is not None else ran.points
     if msgspec.json.encode([cell.point for cell in cells]) != msgspec.json.encode(points):
         where = options.out and RunFolder(options.out)
         raise UsageError(f"the run in {where} has another grid: give the AXIS=VALUE and --cells that it ran with")
-    cells += [cell_at(sweep, ran.points[at], at, options.overrides) for at in range(len(cells), len(ran.points))]
+    searched = enumerate(ran.points[len(cells) :], len(cells))
+    cells += [replace(cell_at(sweep, point, options.overrides, whole.shared), index=at) for at, point in searched]
     return grid, calibrated(cells, ran.calibration)
 
 

@@ -13,6 +13,7 @@ from ..results.result import SweepResult
 from ..results.store import Description
 from ..spec.sweep_options import Options
 from . import resuming
+from .derived import changes
 from .expanding import cell_at, fault_axes
 from .phases import Phases
 from .planning import calibration_of, plan, precision_of, shown_columns
@@ -28,7 +29,7 @@ def run(sweep: Sweep, options: Options, script: str) -> SweepResult:
     Raises:
         UsageError: the sweep or an option is invalid. Nothing was started or written.
     """
-    cells, options, skipped = plan(sweep, options)
+    cells, options, grid = plan(sweep, options)
     calibration, with_faults = calibration_of(sweep, options), sweep.under(options)
     fixed = sweep.fixed or shlex.join(word for fault in options.faults for word in ("--fault", fault))
     check_resumed(options.out, sweep.name, fixed)
@@ -40,7 +41,7 @@ def run(sweep: Sweep, options: Options, script: str) -> SweepResult:
     links = same_links(live, options.address)
 
     def calibrated_cell_at(point: Point) -> Cell:
-        return changed(calibrated([cell_at(with_faults, point, options.overrides)], calibration), links)[0]
+        return changed(calibrated([cell_at(with_faults, point, options.overrides, grid.shared)], calibration), links)[0]
 
     description = Description(
         name=sweep.name,
@@ -59,7 +60,7 @@ def run(sweep: Sweep, options: Options, script: str) -> SweepResult:
         want=options.want or sweep.want,
         command=sweep.command,
         fixed=fixed,
-        skipped=skipped,
+        skipped=grid.skipped,
         decide=options.decide,
         resume=resuming.command_of(sweep.command, options),
         conditions=(*sweep.conditions, *faults.grid),
@@ -68,7 +69,10 @@ def run(sweep: Sweep, options: Options, script: str) -> SweepResult:
         titles=dict(sweep.titles),
         shares=tuple(sweep.shares),
         maximised=tuple(sweep.maximised),
+        derived=grid.shared.values,
     )
+    for sentence in changes(options, grid.shared.values):
+        print(sentence)
     if options.out is not None:
         mirror.check_writable(options.out)  # fail before waiting for a cluster
     if options.address is not None:

@@ -14,6 +14,7 @@ from ..faults.spec import AnyFault, Byzantine, Nemesis
 from ..faults.tour import Tour
 from ..network.spec import Network
 from ..workload.spec import Workload
+from .derived import CLOSED_LOOP, Derived
 from .existing import Existing
 from .harness import Link
 
@@ -104,6 +105,7 @@ class Trial(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=Tru
         machine_per_server: (ray) no two servers share a machine, that is, a Ray node. With too few machines, the trial
             is refused.
         tour: the steps to which ``faults`` belong, if ``--torture`` chose them for a real system.
+        derived: the values that nobody gave. It is no part of the key, and trials that differ only in it are equal.
     """
 
     protocol: str
@@ -141,6 +143,29 @@ class Trial(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=Tru
     log_mb: float | None = None
     machine_per_server: bool = False
     tour: Tour | None = None
+    derived: Derived = Derived()
+
+    @property
+    def derived_values(self) -> dict[str, float]:
+        """Its duration, rate and keys by name, if they were derived and have not been replaced since."""
+        own = {"duration": self.duration, "rate": self.workload.rate or CLOSED_LOOP, "keys": self.workload.keys}
+        return {name: value for name, value in self.derived.values().items() if value == own[name]}
+
+    def with_derived(self, values: Derived) -> Trial:
+        """The same trial with these values in place of those that were derived for it."""
+        own = self.derived_values
+        changed: dict[str, Any] = {
+            name: value for name, value in values.values().items() if own.get(name, value) != value
+        }
+        if not changed:
+            return self
+        load = {name: value or None for name, value in changed.items() if name != "duration"}
+        return msgspec.structs.replace(
+            self,
+            duration=changed.get("duration", self.duration),
+            workload=msgspec.structs.replace(self.workload, **load),
+            derived=msgspec.structs.replace(self.derived, **changed),
+        )
 
     @property
     def record_bytes(self) -> int:
@@ -230,5 +255,6 @@ class Trial(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=Tru
 
     def key(self, code_version: str) -> str:
         """Identity of the cell and seed: a hash of everything that was given, and of the code."""
-        blob = msgspec.json.encode(self.at_distance(0), order="deterministic")
+        given = msgspec.structs.replace(self, host_round_trip=0, derived=Derived())
+        blob = msgspec.json.encode(given, order="deterministic")
         return xxhash.xxh3_128_hexdigest(blob + code_version.encode())

@@ -7,7 +7,7 @@ import math
 import shlex
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
-from itertools import product
+from itertools import pairwise, product
 from typing import Any, Literal
 
 from .. import limits
@@ -19,14 +19,14 @@ from ..results.grid import axis_title, resolve
 from ..run import prepare
 from ..spec import sentences
 from ..spec.axes import PROTOCOL, Axis, axis_words, typed_axes
-from ..spec.defaults import study_duration
 from ..spec.experiment import Experiment
 from ..spec.layers import Spec
+from ..spec.needs import detects
 from ..spec.resolving import trial_at
 from ..spec.scalars import is_number
 from ..spec.structures import Fault
 from ..spec.study_options import Sampler, TuneOptions
-from ..spec.trial_options import flag
+from ..spec.trial_options import TrialOptions, flag
 from ..subject import subject_of
 from ..summary.metrics import column_of
 from ..trial import Trial
@@ -105,14 +105,14 @@ def _built(shell: Study, spec: Spec[TuneOptions], sampler: Sampler | None) -> St
     before = StudyResult.begun_in(asked.out)
     runtime: Literal["sim", "ray"] = "sim" if (asked.runtime or (before and before.runtime)) == "sim" else "ray"
     sampler = asked.sampler or (before.sampler if before is not None else None) or sampler
+    if before is not None and spec.options.duration is None:
+        spec = replace(spec, options=spec.options.over(_duration_of(before)))
     experiment = Experiment(replace(spec, options=replace(spec.options, runtime=runtime)), "tune")
     _check_axes(experiment)
     conditions = _conditions(experiment)
     ranges, fixed = _axes(experiment)
     study = _with_trials(shell, experiment, ranges, fixed)
     numeric = sum(not isinstance(each, Choice) for each in ranges.values())
-    if spec.options.duration is None and "duration" not in experiment.varied:  # the command says what was derived
-        spec = replace(spec, options=replace(spec.options, duration=study_duration(experiment)))
     study = replace(
         study,
         objectives=_objectives(experiment, {**fixed, **(conditions or [{}])[0]}),
@@ -133,6 +133,12 @@ def _built(shell: Study, spec: Spec[TuneOptions], sampler: Sampler | None) -> St
         return sized_for_live(study if asked.want or len(study.objectives) == 1 else replace(study, confirm=5))
     study = replace(study, generation=2) if study.fitted else study
     return replace(study, confirm=MORE_SEEDS) if asked.want and all(map(_cheap, extremes)) else study
+
+
+def _duration_of(before: StudyResult) -> TrialOptions:
+    """The duration with which a folder began. Up to release 0.6.0, its command also had one that was derived."""
+    following = dict(pairwise(shlex.split(before.command)))
+    return TrialOptions.read({"duration": following.get(flag("duration"))})
 
 
 def _with_trials(shell: Study, experiment: Experiment, ranges: dict[str, Range], fixed: Point) -> Study:
@@ -302,10 +308,10 @@ def _check_faults_end(study: Study) -> None:
             trials = [study.trial(**point | {name: value}) for value in values]
             ends = [{fault.at + length_of(fault) for fault in trial.faults} for trial in trials]
             last = max(ends[0].union(*ends) - ends[0].intersection(*ends), default=0)
-            if last >= trials[0].duration:
+            if last >= (duration := max(trial.duration for trial in trials)):
                 raise UsageError(
                     f"with the range of {axis_title(name)}, a fault lasts until {seconds(last):g}s, but the load ends "
-                    f"at {seconds(trials[0].duration):g}s: narrow the range, or leave out --duration"
+                    f"at {seconds(duration):g}s: narrow the range, or leave out --duration"
                 )
 
 
@@ -329,7 +335,8 @@ def _objectives(experiment: Experiment, unsearched: Point) -> list[Objective]:
     if options.faults or options.nemesis is not None or any(cell.fault for cell in experiment.cells([FAULT])):
         names = ["outage", "p99"]
     else:
-        names = ["p99"] if unsearched.get(RATE, options.rate) else ["throughput", "p99"]
+        is_open = unsearched.get(RATE, options.rate) or any(detects(each.family) for each in experiment.subjects)
+        names = ["p99"] if is_open else ["throughput", "p99"]
     return [metrics.objective(LONGEST_OUTAGE if name == "outage" else column_of(name), name) for name in names]
 
 

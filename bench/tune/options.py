@@ -26,6 +26,7 @@ from ..results.spelling import same_words
 from ..runtime.measure.files import of_one_machine
 from ..spec.study_options import TuneOptions
 from ..stats.rare import KEPT, Lengths
+from .derived import with_shared
 from .described import settled_by
 from .goals import wished
 from .outcome import FILE, StudyResult
@@ -89,6 +90,7 @@ def resolve(study: Study, options: TuneOptions) -> Study:
     found = _wished(replace(study, **changed), options, before, measured.read.get(STALL))
     found.validate()
     check_placeholders(found)
+    found = with_shared(found)
     if found.fitted:
         found = replace(found, looks=found.looks[:1])
     if options.jobs is not None and options.jobs < 1:

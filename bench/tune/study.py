@@ -18,6 +18,7 @@ from ..results.grid import axis_title, show
 from ..spec.axes import Axis, axes_from
 from ..spec.keywords import check_axes, separated, title
 from ..spec.layers import Spec, protocols_from
+from ..spec.sharing import Shared, within
 from ..spec.study_options import Sampler, TuneOptions
 from ..spec.trial_options import of_cells
 from ..trial import Result, Trial
@@ -110,6 +111,7 @@ class Study:
         across: the conditions under which every candidate runs. Each is a value for some of the settings, by name.
         spec: what :meth:`of` was given. The ranges, the trials and the sizes then follow from it when the study runs.
         placeholders: the parameters that vary a fault. Each must be an objective, and is withstood, not chosen.
+        shared: filled in: the duration, rate and keys that were derived from the corners of its ranges.
     """
 
     name: str
@@ -155,6 +157,7 @@ class Study:
     across: Sequence[Point] = ()
     spec: Spec[TuneOptions] | None = field(default=None, repr=False, compare=False)
     placeholders: Sequence[str] = ()
+    shared: Shared = field(default_factory=Shared, repr=False)
 
     @staticmethod
     @declaring()
@@ -301,7 +304,7 @@ class Study:
             raise UsageError(f"the study {self.name} has a function, no trial")
         try:
             real = self.systems[self.system].trial if live and self.system else None
-            built = (real or self.trial)(**self.arguments(point))
+            built = within(self.shared, real or self.trial)(**self.arguments(point))
             subject = subject_of(built.protocol)
             needs_live = built.runtime == "ray" or subject.real
             if needs_live and self.runtime == "sim" and not live:

@@ -54,7 +54,7 @@ def nemesis_of(options: TrialOptions, subject: Subject, trial: Trial) -> Nemesis
     if options.nemesis is None:
         if given:
             raise UsageError("--nemesis-interval and --nemesis-length need --nemesis")
-        return Nemesis() if options.mutant is not None and not trial.faults else None
+        return Nemesis() if options.mutant is not None and not (options.fault or options.faults) else None
     if options.nemesis is False:
         return None
     nemesis = replace(options.nemesis, **given)

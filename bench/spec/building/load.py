@@ -59,8 +59,6 @@ def _check_together(options: TrialOptions) -> None:
         raise UsageError("give --workload or --mix, not both")
     if options.zipf is not None and (options.distribution is not None or options.skew is not None):
         raise UsageError("--zipf SKEW stands for --distribution zipfian --skew SKEW: give one or the other")
-    if options.arrival is not None and options.rate is None:
-        raise UsageError("--arrival applies only to an open loop: give --rate too")
 
 
 def _operations(options: TrialOptions, subject: Subject) -> Workload:

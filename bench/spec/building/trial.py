@@ -30,20 +30,30 @@ from .load import workload_of
 from .network import network_from, with_regions
 
 
-def build(options: TrialOptions, subject: Subject) -> Trial:
-    """The trial of options whose defaults are filled in.
+def draft(options: TrialOptions, subject: Subject) -> Trial:
+    """The trial of these options without its scheduled faults, which depend on a duration that may not be known yet.
+
+    Raises:
+        UsageError: with one sentence for the first option that is wrong.
+    """
+    trial = Trial(protocol=subject.name, service=_service(options), **options.values_for())
+    check_nodes(trial.nodes)  # before names are made for all of them
+    trial = replace(trial, workload=workload_of(options, subject), network=network_from(options))
+    trial = replace(trial, params=read_params(subject.family, (*programs.parameters(options), *options.param)))
+    return with_regions(replace(trial, nemesis=nemesis_of(options, subject, trial)), options)
+
+
+def finished(trial: Trial, options: TrialOptions, subject: Subject) -> Trial:
+    """A :func:`draft` that has its duration and its load, with its faults.
 
     Raises:
         UsageError: with one sentence for the first option that is wrong.
     """
     family = subject.family
-    trial = Trial(protocol=subject.name, service=_service(options), **options.values_for())
-    check_nodes(trial.nodes)  # before names are made for all of them
     check_duration(trial.duration)  # before faults are drawn for all of it
-    trial = replace(trial, workload=workload_of(options, subject), network=network_from(options))
+    if options.arrival is not None and trial.workload.rate is None:
+        raise UsageError("--arrival applies only to an open loop: give --rate too")
     trial = replace(trial, faults=scheduled(options, subject, trial))
-    trial = replace(trial, params=read_params(family, (*programs.parameters(options), *options.param)))
-    trial = with_regions(replace(trial, nemesis=nemesis_of(options, subject, trial)), options)
     check_leader_region(trial, family)
     if trial.faults:
         subject.check_schedule(trial, trial.faults, remedy="raise --duration")

@@ -1,0 +1,136 @@
+"""Derives the duration, the rate and the keys of an experiment from all of its cells. A single run has one cell."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from ..faults.load import injected
+from ..faults.spec import length_of
+from ..subject import subject_of
+from ..trial import Trial
+from ..trial.derived import CLOSED_LOOP, Derived
+from ..units import nanoseconds, seconds
+from .needs import Needs, needs_of
+
+SIMULATED_S, LIVE_S, REAL_S = 1.0, 3.0, 5.0
+"""The shortest measured load: in the simulator, on actors, and of a real system or beside one."""
+RECOVERY_S = 1.5
+"""The load that follows the last failover, in which the service can be seen to be as before."""
+ENDLESS_S, ENDLESS_FAILOVERS = 5.0, 4
+"""Faults that fill any duration get at least so many seconds, and so many times the slowest failover."""
+OPERATIONS = 10
+"""A load, and its recovery, last for at least so many requests in a row. Few are then cut off at its ends."""
+REQUESTS, LONGEST_FOR_REQUESTS_S = 125, 60.0
+"""An open loop lasts for so many requests, within so many seconds. A p99 needs 100, and clients connect first."""
+RATE = 200.0
+"""Requests per second of a derived open loop, unless a cell sustains fewer or an outage needs more."""
+PER_OUTAGE = 20
+"""Requests that should be due in the shortest outage in question. The longest of 1,000 random gaps is seven means."""
+
+
+class Aim(NamedTuple):
+    """What the goal of an experiment asks of its load.
+
+    Attributes:
+        throughput: it is about throughput, which an open loop would only repeat.
+        outage_s: its tightest bound on an outage.
+    """
+
+    throughput: bool = False
+    outage_s: float = math.inf
+
+
+def derive(trials: Sequence[Trial], aim: Aim, fixed: Derived, *, live: bool = False) -> Derived:
+    """The values that suit all these cells. One is None if every cell was given its own.
+
+    Args:
+        trials: one of each cell, or of each corner of a study's ranges.
+        aim: of the experiment.
+        fixed: values that are not to be derived, such as those of a baseline.
+        live: the trials will also run on actors, whatever they say.
+
+    Raises:
+        UsageError: the parameters of a cell are invalid.
+    """
+    cells = [(trial, needs_of(trial)) for trial in trials]
+    left_open = {name: [each for each in cells if name in each[0].derived_values] for name in ("rate", "keys")}
+    rate, keys, duration = fixed.rate, fixed.keys, fixed.duration
+    if rate is None and left_open["rate"]:
+        is_open = not aim.throughput and _is_about_time(cells)
+        rate = _rate([needs for _, needs in left_open["rate"]], aim) if is_open else CLOSED_LOOP
+    if keys is None and left_open["keys"]:
+        keys = max(needs.keys for _, needs in left_open["keys"])
+    if duration is None and (timed := [each for each in cells if "duration" in each[0].derived_values]):
+        least_s = max(_least_s(trials, live), _for_requests_s([trial for trial, _ in timed], rate))
+        duration = nanoseconds(_rounded_up(max(_duration_s(trial, needs, least_s) for trial, needs in timed)))
+    return Derived(duration=duration, rate=rate, keys=keys)
+
+
+def kept(stored: Derived, needed: Derived, aim: Aim) -> Derived:
+    """The values of a resumed folder, without those that do not suit the cells that it has now."""
+    suits = {
+        "duration": (stored.duration or 0) >= (needed.duration or 0),
+        "keys": (stored.keys or 0) >= (needed.keys or 0),
+        "rate": 0 < (stored.rate or 0) <= needed.rate if needed.rate else not (stored.rate and aim.throughput),
+    }
+    return Derived.of({name: value for name, value in stored.values().items() if suits[name]})
+
+
+def _is_about_time(cells: Sequence[tuple[Trial, Needs]]) -> bool:
+    """Whether a closed loop would mislead: it stops sending during a stall, and keeps a detector busy for nothing.
+
+    A mutant is run to find a violation, for which a closed loop has the most concurrency.
+    """
+    if any(trial.mutant is not None for trial, _ in cells):
+        return False
+    return any(trial.faults or _is_endless(trial) or needs.detects for trial, needs in cells)
+
+
+def _is_endless(trial: Trial) -> bool:
+    return trial.nemesis is not None or trial.derived.repeats_after is not None
+
+
+def _rate(cells: Sequence[Needs], aim: Aim) -> float:
+    shortest_s = min([aim.outage_s, *(each.failover_s for each in cells if each.failover_s)])
+    most = min(each.rate for each in cells)
+    wanted = max(RATE, PER_OUTAGE / shortest_s)
+    round_numbers = [digit * 10.0**exponent for exponent in range(-3, 8) for digit in (1, 2, 5)]
+    sustained = [each for each in round_numbers if each <= most] or round_numbers[:1]
+    return next((each for each in sustained if each >= wanted), sustained[-1])
+
+
+def _least_s(trials: Sequence[Trial], live: bool) -> float:
+    if any(subject_of(name).real for name in {trial.protocol for trial in trials}):
+        return REAL_S
+    return LIVE_S if live or any(trial.runtime == "ray" for trial in trials) else SIMULATED_S
+
+
+def _for_requests_s(trials: Sequence[Trial], derived_rate: float | None) -> float:
+    """The highest rate decides, or the lowest value of an axis ``rate`` would make all other cells costly."""
+    rates = [derived_rate if "rate" in each.derived_values else each.workload.rate for each in trials]
+    return min(REQUESTS / max(filter(None, rates)), LONGEST_FOR_REQUESTS_S) if all(rates) else 0.0
+
+
+def _duration_s(trial: Trial, needs: Needs, least_s: float) -> float:
+    """The load outlasts the last fault, the failover that it may cause, and the recovery."""
+    measured_s = max(least_s, OPERATIONS * needs.operation_s)
+    if needs.detects:
+        measured_s = max(measured_s, needs.failover_s + RECOVERY_S)
+    if _is_endless(trial):
+        measured_s = max(measured_s, ENDLESS_S, ENDLESS_FAILOVERS * needs.failover_s)
+    ends_s, repeats_after = [seconds(trial.warmup) + measured_s], trial.derived.repeats_after
+    recovery_s = max(RECOVERY_S, OPERATIONS * needs.operation_s)
+    for fault in trial.faults:
+        if repeats_after is None or fault.at <= repeats_after:
+            length_s, failover_s = seconds(length_of(fault)), needs.failover_s if injected([fault]) else 0.0
+            # What returns after a long absence may cause a second failover.
+            after_s = max(failover_s, length_s + min(length_s, failover_s))
+            ends_s.append(seconds(fault.at) + after_s + recovery_s)
+    return max(ends_s)
+
+
+def _rounded_up(length_s: float) -> float:
+    """To whole seconds, so that cells which differ a little get the same duration alone as together."""
+    return math.ceil(round(length_s, 6))

@@ -1,0 +1,57 @@
+"""The duration, rate and keys of a sweep: those of its baseline, those of its folder, or else derived anew."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+from typing import TYPE_CHECKING
+
+from ..errors import UsageError
+from ..results.grid import Cell
+from ..results.store import RunFolder
+from ..spec.deriving import kept
+from ..spec.fault_axes import FaultAxes
+from ..spec.needs import needs_of
+from ..spec.sharing import Shared, outlasting, shared_by
+from ..spec.sweep_options import Options
+from ..summary.aim import aim_of
+from ..trial import Trial
+from ..trial.derived import Derived, in_words
+from ..units import listed
+
+if TYPE_CHECKING:
+    from .api import Sweep
+
+
+def shared_by_cells(sweep: Sweep, options: Options, plain: Sequence[Cell], faults: FaultAxes) -> Shared:
+    """What the cells of a run have in common. ``plain`` are those cells before ``faults`` are added."""
+    metrics = [(sweep.metric, None), *((each.metric, each.at_most) for each in sweep.thresholds)]
+    aim, trials = aim_of(options.want or sweep.want, metrics), list(_stand_ins(plain, faults))
+    of_baseline = options.derived or Derived()
+    shared = shared_by(trials, aim, of_baseline, live=bool(options.live))
+    if not (stored := _stored(options)).values():
+        return shared
+    fixed = Derived.of(kept(stored, shared.values, aim).values(), of_baseline.values())
+    return shared_by(trials, aim, fixed, live=bool(options.live))
+
+
+def changes(options: Options, derived: Derived) -> list[str]:
+    """A sentence if a resumed folder cannot keep the values that it has, so that its trials run again."""
+    before, now = _stored(options).values(), derived.values()
+    if not (names := [name for name in before if now.get(name, before[name]) != before[name]]):
+        return []
+    said = listed([f"{in_words(name, now[name])} instead of {in_words(name, before[name])}" for name in names])
+    return [f"These cells need {said}, so the stored trials run again."]
+
+
+def _stored(options: Options) -> Derived:
+    before = None if options.out is None else RunFolder(options.out).description()
+    return Derived() if before is None else before.derived
+
+
+def _stand_ins(plain: Sequence[Cell], faults: FaultAxes) -> Iterator[Trial]:
+    for trial in (each.template for each in plain if each.template.derived_values):
+        for point in faults.points:
+            with suppress(UsageError):  # it is reported later, with the name of the cell
+                needs_of(trial)
+                yield outlasting(trial, faults.at(point))

@@ -1,0 +1,58 @@
+"""Which values of a trial nobody gave, so that a sweep can derive them again and a baseline can supply them."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+import msgspec
+
+from ..units import exact_duration, plural
+
+CLOSED_LOOP = 0.0
+"""The derived rate that stands for a closed loop."""
+NAMES = ("duration", "rate", "keys")
+"""The options that are derived from all cells of an experiment."""
+
+
+class Derived(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True, eq=False):
+    """The values that were derived for a trial. Each is None if it was given.
+
+    This says where a trial's values came from, and not what it is. So all instances are equal, and a trial equals the
+    one that was given the same values.
+
+    Attributes:
+        duration: ns of load.
+        rate: requests per second, or :data:`CLOSED_LOOP`.
+        keys: their number.
+        repeats_after: if the trial's faults fill whatever duration it has, the ns after which they only repeat.
+    """
+
+    duration: int | None = None
+    rate: float | None = None
+    keys: int | None = None
+    repeats_after: int | None = None
+
+    def __eq__(self, other: object) -> bool:
+        return isinstance(other, Derived)
+
+    def __hash__(self) -> int:
+        return 0
+
+    @classmethod
+    def of(cls, *values: Mapping[str, Any]) -> Derived:
+        """The values of some trials or layers, by the names of their options. The later ones win."""
+        return cls(**{name: value for each in values for name, value in each.items()})
+
+    def values(self) -> dict[str, float]:
+        """The derived values by the names of their options."""
+        return {name: value for name in NAMES if (value := getattr(self, name)) is not None}
+
+
+def in_words(name: str, value: float) -> str:
+    """One derived value for people, such as ``a duration of 4s``."""
+    if name == "duration":
+        return f"a duration of {exact_duration(int(value))}"
+    if name == "keys":
+        return plural(int(value), "key")
+    return "a closed loop" if value == CLOSED_LOOP else f"{value:g} requests/s"

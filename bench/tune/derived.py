@@ -1,0 +1,33 @@
+"""The duration, rate and keys of a study, which follow from the corners of its ranges."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import suppress
+from dataclasses import replace
+
+from ..errors import UsageError
+from ..spec.needs import needs_of
+from ..spec.sharing import shared_by
+from ..summary.aim import aim_of
+from ..trial import Trial
+from .runtimes import corners
+from .study import Study
+
+
+def with_shared(study: Study) -> Study:
+    """The study, all of whose trials take the same derived values."""
+    if study.trial is None:
+        return study
+    named = [(each.figure, each.at_most) for each in study.constraints]
+    named += [(each.figure, None) for each in study.objectives if not study.want]
+    aim = aim_of(study.want, [(name, limit) for name, limit in named if isinstance(name, str)])
+    return replace(study, shared=shared_by(list(_at_corners(study)), aim))
+
+
+def _at_corners(study: Study) -> Iterator[Trial]:
+    for point in (each for corner in corners(study) for each in study.under_each(corner)):
+        with suppress(UsageError):  # an invalid candidate is reported when the study is checked
+            if (trial := study.build(point, 1)).derived_values:
+                needs_of(trial)
+                yield trial
