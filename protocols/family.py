@@ -187,6 +187,7 @@ class Family:
         server_config, client_config: frozen Structs with a default for every field and a ``validate(nodes)`` method
             that raises ``ValueError`` with one sentence. Their field names are the protocol's parameters. The default
             is the type with which the node class annotates ``config``, or else no parameters.
+        default_nodes: server config -> the number of servers if none is given.
         check_size: (server config, servers). It raises if they cannot be so many, once ``validate`` has passed.
         aliases: further names of parameters, each with the field that it sets. One sweep then reaches the same timer in
             protocols whose papers name it differently.
@@ -292,6 +293,7 @@ class Family:
     client: type[Node] = Node
     server_config: type[msgspec.Struct] = Parameters
     client_config: type[msgspec.Struct] = Parameters
+    default_nodes: Callable[[Any], int] = lambda config: 3
     check_size: Callable[[Any, int], object] | None = None
     aliases: Mapping[str, str] = field(default_factory=dict)
     background: tuple[str, ...] = ()

@@ -183,8 +183,8 @@ def compare(
         raise UsageError(f"alpha {alpha:g} is out of range: a share in (0, 1)")
     notes = check_machines(before, after, force)
     common = [cell for cell in before.cells if cell in after.cells]
-    other_rules = _other_rules(before, after)
-    if not common and not other_rules:
+    other_rules, unlike = _other_rules(before, after), _other_defaults(before, after)
+    if not common and not other_rules and not unlike:
         raise UsageError(
             f"{before.name} and {after.name} have no cell in common: {_some(before.cells)} against "
             f"{_some(after.cells)}; both have to be of the same trial (two settings are compared by a sweep over them)"
@@ -192,7 +192,7 @@ def compare(
         )
     if other_rules:
         return msgspec.structs.replace(_only_violations(before, after, common, alpha, notes), other_rules=True)
-    if unlike := _other_defaults(before, after):
+    if unlike:
         return msgspec.structs.replace(_only_violations(before, after, common, alpha, notes), other_defaults=unlike)
     if before.code == after.code:
         notes.append(f"Both sides ran the same code of quorumbench ({before.code}).")

@@ -42,7 +42,7 @@ def variables(trial: Trial, parameters: Iterable[str] = ()) -> dict[str, Any]:
     fields = msgspec.structs.asdict(trial)
     fields |= msgspec.structs.asdict(fields.pop("workload")) | msgspec.structs.asdict(in_turn(fields.pop("network")))
     fields |= _regions(trial)
-    idle = {"seed", "runtime", "params", *ONLY_IN["ray" if trial.runtime == "sim" else "sim"]}
+    idle = {"seed", "runtime", "params", "derived", *ONLY_IN["ray" if trial.runtime == "sim" else "sim"]}
     defaults = _defaults(trial) if set(parameters) - set(trial.params) else {}
     params = {name: _plain(trial.params.get(name, defaults.get(name, UNUSED))) for name in parameters}
     options = {RENAMED.get(name, name): _value(name, value) for name, value in fields.items() if name not in idle}

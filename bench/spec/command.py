@@ -22,11 +22,12 @@ from ..trial import Trial
 from ..trial.derived import CLOSED_LOOP, Derived
 from ..trial.timing import timing_of
 from ..trial.torture import torture
-from ..workload.loads import REGISTER, other_mixes
+from ..workload.loads import REGISTER, only_reads, other_mixes
 from ..workload.maelstrom import PREFIX
 from ..workload.spec import SKEWED, YCSB, Workload
 from .building import programs
 from .building.network import MEASURED
+from .defaults import default_nodes
 from .deriving import Aim, derive
 from .structures import Places
 from .trial_options import TrialOptions
@@ -69,7 +70,7 @@ def command_of(trial: Trial, typed: TrialOptions | None = None, address: str | N
 
 def options_of(trial: Trial, typed: TrialOptions | None = None) -> TrialOptions:
     """The options in which a trial differs from its defaults; see :func:`command_of`."""
-    default = Trial(protocol=trial.protocol)
+    default = Trial(protocol=trial.protocol, nodes=default_nodes(subject_of(trial.protocol), trial.params))
     if subject_of(trial.protocol).takes_bin:
         load = programs.default_workload(trial.workload.kind, trial.nodes)
         default = msgspec.structs.replace(default, workload=load)
@@ -96,7 +97,7 @@ def _load(trial: Trial, default: Trial) -> dict[str, Any]:
         "conflict_share": workload.conflict_share,
         "key_draw": YCSB if workload.draws_as_ycsb else None,
         "insert_share": workload.insert_share or None,
-        "preload": workload.preload or None,
+        "preload": workload.preload or (False if only_reads(workload, subject_of(trial.protocol).family) else None),
     }
     if workload.rate is None:
         values["arrival"] = None

@@ -6,8 +6,9 @@ is the same everywhere is that of the trial's field.
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from dataclasses import replace
-from typing import Literal
+from typing import Any, Literal
 
 import msgspec
 
@@ -15,10 +16,10 @@ from protocols.parameters import PER_TRIAL
 
 from ..errors import UsageError
 from ..faults.placeholders import FAULT
-from ..subject import subject_of
+from ..subject import Subject, subject_of
 from ..trial import Trial
 from ..trial.derived import CLOSED_LOOP, Derived
-from ..trial.params import build_configs, seed_names
+from ..trial.params import build_configs, read_params, seed_names
 from ..workload.spec import Workload
 from .building import programs
 from .deriving import derive
@@ -40,7 +41,7 @@ def with_defaults(cell: TrialOptions, experiment: Experiment) -> TrialOptions:
     cell = replace(cell, runtime=runtime_of(cell, experiment), param=(*cell.param, *_own_draws(cell, experiment)))
     if cell.torture:  # the seed draws the rest
         return cell
-    nodes = nodes_of(cell, experiment)
+    nodes = nodes_of(cell)
     derived = replace(
         _load_of_programs(cell, experiment, nodes),
         nodes=nodes,
@@ -56,20 +57,25 @@ def runtime_of(cell: TrialOptions, experiment: Experiment) -> Literal["sim", "ra
     return cell.runtime or ("ray" if real or any(each.takes_bin for each in experiment.subjects) else "sim")
 
 
-def nodes_of(cell: TrialOptions, experiment: Experiment) -> int:
+def nodes_of(cell: TrialOptions) -> int:
     """The number of a cell's servers."""
     if cell.nodes is not None:
         return cell.nodes
     if cell.server_regions is not None and cell.server_regions.nodes is not None:
         return cell.server_regions.nodes
-    subject, default = subject_of(cell.protocol), Trial(protocol=cell.protocol).nodes
-    if subject.real and experiment.purpose == "describe":  # it has the size of a protocol, unless it refuses that
-        try:
-            build_configs(subject.family, {}, default)
-        except UsageError:
-            return subject.default_nodes
-        return default
-    return subject.default_nodes
+    subject = subject_of(cell.protocol)
+    return default_nodes(subject, read_params(subject.family, cell.param))
+
+
+def default_nodes(subject: Subject, params: Mapping[str, Any]) -> int:
+    """The number of servers with these parameters, if none is given."""
+    if subject.real:
+        return subject.default_nodes
+    try:
+        server = build_configs(subject.family, params, subject.default_nodes)[0]
+    except UsageError:  # the trial reports it, or has been given more servers
+        return subject.default_nodes
+    return subject.family.default_nodes(server)
 
 
 def with_derived(trial: Trial, given: TrialOptions, cell: TrialOptions) -> Trial:

@@ -12,6 +12,7 @@ from ..subject import subject_of
 from ..trial import Trial
 from ..trial.derived import CLOSED_LOOP, Derived
 from ..units import nanoseconds, seconds
+from ..workload.loads import REGISTER, kind_of
 from .needs import Needs, needs_of
 
 SIMULATED_S, LIVE_S, REAL_S = 1.0, 3.0, 5.0
@@ -28,6 +29,10 @@ RATE = 200.0
 """Requests per second of a derived open loop, unless a cell sustains fewer or an outage needs more."""
 PER_OUTAGE = 20
 """Requests that should be due in the shortest outage in question. The longest of 1,000 random gaps is seven means."""
+RARELY_OVERWRITTEN = 100_000
+"""Keys for a goal on lost writes, because a later write to a key hides the loss of an earlier one."""
+NEMESIS_INTERVALS = 10
+"""The mean intervals of a nemesis for which a load lasts, so that it is all but certain to draw a fault."""
 
 
 class Aim(NamedTuple):
@@ -36,10 +41,12 @@ class Aim(NamedTuple):
     Attributes:
         throughput: it is about throughput, which an open loop would only repeat.
         outage_s: its tightest bound on an outage.
+        lost_writes: it is about lost writes, and not about stale reads, which need requests that meet on a key.
     """
 
     throughput: bool = False
     outage_s: float = math.inf
+    lost_writes: bool = False
 
 
 def derive(trials: Sequence[Trial], aim: Aim, fixed: Derived, *, live: bool = False) -> Derived:
@@ -61,7 +68,7 @@ def derive(trials: Sequence[Trial], aim: Aim, fixed: Derived, *, live: bool = Fa
         is_open = not aim.throughput and _is_about_time(cells)
         rate = _rate([needs for _, needs in left_open["rate"]], aim) if is_open else CLOSED_LOOP
     if keys is None and left_open["keys"]:
-        keys = max(needs.keys for _, needs in left_open["keys"])
+        keys = max(_keys(trial, needs, aim) for trial, needs in left_open["keys"])
     if duration is None and (timed := [each for each in cells if "duration" in each[0].derived_values]):
         least_s = max(_least_s(trials, live), _for_requests_s([trial for trial, _ in timed], rate))
         duration = nanoseconds(_rounded_up(max(_duration_s(trial, needs, least_s) for trial, needs in timed)))
@@ -101,6 +108,12 @@ def _rate(cells: Sequence[Needs], aim: Aim) -> float:
     return next((each for each in sustained if each >= wanted), sustained[-1])
 
 
+def _keys(trial: Trial, needs: Needs, aim: Aim) -> int:
+    at_risk = aim.lost_writes and bool(trial.faults or _is_endless(trial)) and not trial.workload.preload
+    overwrites = at_risk and kind_of(trial.workload, subject_of(trial.protocol).family).name == REGISTER
+    return max(needs.keys, RARELY_OVERWRITTEN) if overwrites else needs.keys
+
+
 def _least_s(trials: Sequence[Trial], live: bool) -> float:
     if any(subject_of(name).real for name in {trial.protocol for trial in trials}):
         return REAL_S
@@ -120,6 +133,8 @@ def _duration_s(trial: Trial, needs: Needs, least_s: float) -> float:
         measured_s = max(measured_s, needs.failover_s + RECOVERY_S)
     if _is_endless(trial):
         measured_s = max(measured_s, ENDLESS_S, ENDLESS_FAILOVERS * needs.failover_s)
+    if trial.nemesis is not None:
+        measured_s = max(measured_s, NEMESIS_INTERVALS * seconds(trial.nemesis.interval))
     ends_s, repeats_after = [seconds(trial.warmup) + measured_s], trial.derived.repeats_after
     recovery_s = max(RECOVERY_S, OPERATIONS * needs.operation_s)
     for fault in trial.faults:

@@ -39,7 +39,7 @@ def trial_at(experiment: Experiment, point: Point) -> Trial:
         check_units(family, name, value)
     tour: Tour | None = None
     if cell.torture and subject.real:
-        cell, tour = toured(cell, subject, nodes_of(cell, experiment))
+        cell, tour = toured(cell, subject, nodes_of(cell))
     typed = cell if cell.torture else expanded(cell)
     cell = with_defaults(typed, experiment)
     if cell.torture:

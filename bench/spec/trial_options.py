@@ -57,7 +57,7 @@ class TrialOptions(Layer):
     )
     nodes: int | None = option(
         TRIAL, Whole(), "Number of servers.",
-        default="3; a real system has its own", axis=SETTING, into="nodes", torture=True,
+        default="3, unless the protocol or system has its own", axis=SETTING, into="nodes", torture=True,
     )
     duration: int | None = option(
         TRIAL, Time(), "Length of the load.",
@@ -131,7 +131,7 @@ class TrialOptions(Layer):
     )
     distribution: str | None = option(
         LOAD, Text(), "Key distribution: uniform, zipfian, hotspot, latest or sequential.",
-        default="uniform; latest for ycsb-d", metavar="NAME", axis=CONDITION, into="workload.distribution",
+        default="uniform, or that of a workload of YCSB", metavar="NAME", axis=CONDITION, into="workload.distribution",
     )
     skew: float | None = option(
         LOAD, Number(), "Exponent of zipfian and latest.",
@@ -145,7 +145,7 @@ class TrialOptions(Layer):
         LOAD, Text(),
         "How the distributions zipfian and latest choose keys. plain follows a Zipf law over the keys. ycsb copies "
         "YCSB's generator, in which the hottest key of zipfian gets a smaller share.",
-        default="plain; ycsb with --workload FILE", metavar="NAME", axis=CONDITION,
+        default="plain; ycsb for a workload of YCSB", metavar="NAME", axis=CONDITION,
     )
     insert_share: float | None = option(
         LOAD, Share(),
@@ -160,7 +160,7 @@ class TrialOptions(Layer):
     preload: bool | None = option(
         LOAD, Flag(),
         "Write every key once before the load, so that reads find values. These writes are checked, but not measured.",
-        default="only with --workload FILE", negatable=True, axis=CONDITION,
+        default="for a workload of YCSB, and for one that only reads", negatable=True, axis=CONDITION,
     )
 
     network: str | Network | None = option(

@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from contextlib import suppress
 
 from ..errors import UsageError
-from ..metrics.catalog import LONGEST_OUTAGE, OUTAGE, THROUGHPUT
+from ..metrics.catalog import ANY_HARM, LONGEST_OUTAGE, OUTAGE, THROUGHPUT
 from ..spec.deriving import Aim
 from .goals import column_in_goal, goal_of, terms_of
 
@@ -26,4 +26,6 @@ def aim_of(want: str, others: Iterable[tuple[str, float | None]] = ()) -> Aim:
             named += [(goal.columns[key], None) for key in goal.order]
             named += [(goal.columns[each.key], None if each.more else each.limit) for each in goal.bounds]
     outages = (limit for column, limit in named if column in (OUTAGE, LONGEST_OUTAGE) and limit)
-    return Aim(any(column == THROUGHPUT for column, _ in named), min(outages, default=math.inf))
+    columns = {column for column, _ in named}
+    lost_writes = "lost_writes" in columns and columns.isdisjoint(("stale_reads", ANY_HARM))
+    return Aim(THROUGHPUT in columns, min(outages, default=math.inf), lost_writes)

@@ -122,6 +122,14 @@ def check_preload(workload: Workload, family: Family) -> None:
         raise UsageError(f"--preload needs the function {kind.preloads}, which the clients of {family.name} lack")
 
 
+def only_reads(workload: Workload, family: Family) -> bool:
+    """Whether a load would find no value unless its keys were preloaded, and these clients can preload them."""
+    kind = kind_of(workload, family)
+    asked = workload.mix if kind.name == REGISTER else workload.functions
+    reads = bool(asked) and all(function in kind.reads for function, share in asked if share)
+    return reads and not workload.script and kind.preloads in served(kind, family)
+
+
 def mix_of(workload: Workload, kind: Kind, functions: tuple[str, ...]) -> Mix:
     """What is asked for and how often: what the workload says, or the kind's usual mix that these functions allow.
 

@@ -1,6 +1,7 @@
 """Workloads from the property files of YCSB's ``CoreWorkload`` and go-ycsb's ``core``: ``--workload FILE``.
 
-The keys are preloaded, as in YCSB's load phase. An option of the command overrides the file.
+The workloads ``ycsb-a`` to ``ycsb-f`` are YCSB's own six files. The keys are preloaded, as in YCSB's load phase. An
+option of the command overrides the file.
 
 | property | YCSB's default | becomes |
 |---|---|---|
@@ -40,7 +41,7 @@ from ..network.tables import opened
 from ..units import listed
 from .choosing import HOT_KEYS, HOT_SHARE
 from .query import LONGEST
-from .spec import DISTRIBUTIONS, SKEWED, YCSB, Implied, Workload
+from .spec import DISTRIBUTIONS, SKEWED, YCSB, Implied
 
 PROPORTIONS = {"read": 0.95, "update": 0.05, "insert": 0.0, "scan": 0.0, "readmodifywrite": 0.0}
 """YCSB's operations, with their default proportions."""
@@ -65,6 +66,15 @@ OVERRIDDEN_BY = {
 }
 """The options that replace one that the file would set, besides that option itself."""
 SMALLEST = 8
+CORE = {
+    "ycsb-a": ("zipfian", {"read": 0.5, "update": 0.5}),
+    "ycsb-b": ("zipfian", {"read": 0.95, "update": 0.05}),
+    "ycsb-c": ("zipfian", {"read": 1.0}),
+    "ycsb-d": ("latest", {"read": 0.95, "insert": 0.05}),
+    "ycsb-e": ("zipfian", {"scan": 0.95, "insert": 0.05}),
+    "ycsb-f": ("zipfian", {"read": 0.5, "readmodifywrite": 0.5}),
+}
+"""The distribution and the proportions in YCSB's files ``workloada`` to ``workloadf``, each of 1,000 records."""
 
 
 @dataclass(frozen=True)
@@ -83,7 +93,22 @@ def translate(path: Path, given: Collection[str] = (), key_draw: str | None = No
     Raises:
         UsageError: with the line that is wrong.
     """
-    file = _File(path, _read(path))
+    return _translated(_File(path, _read(path)), given, key_draw)
+
+
+def preset_options(name: str, given: Collection[str] = (), key_draw: str | None = None) -> dict[str, Any]:
+    """The options of one of :data:`CORE`, as :func:`translate` reads its file. Its name chooses the operations."""
+    distribution, shares = CORE[name]
+    values = {f"{each}proportion": shares.get(each, 0) for each in PROPORTIONS}
+    texts = {key: str(value) for key, value in values.items()}
+    texts |= {"recordcount": "1000", "requestdistribution": distribution}
+    file = _File(Path(name), {key: Property(key, text, 0) for key, text in texts.items()})
+    options = _translated(file, given, key_draw).options
+    return {key: value for key, value in options.items() if key != "mix"}
+
+
+def _translated(file: _File, given: Collection[str], key_draw: str | None) -> Translated:
+    path = file.path
 
     def is_open(option: str) -> bool:
         return not {option, *OVERRIDDEN_BY.get(option, ())}.intersection(given)
@@ -110,11 +135,6 @@ def translate(path: Path, given: Collection[str] = (), key_draw: str | None = No
         notes.append(f"Keys are drawn by YCSB's {options.get('distribution', 'rules')}, not by a plain Zipf law.")
     elif skewed and {"skew", "zipf", "distribution"}.intersection(given) and "key_draw" not in given:
         notes.append("Keys are drawn as the options say, and not as by YCSB, which would need --key-draw ycsb.")
-    if "clients" not in options and "clients" not in given:
-        notes.append(
-            f"{path} has no threadcount, so --clients keeps its default, usually {Workload().clients}. "
-            "YCSB would use one client: give --clients 1 for that."
-        )
     if ignored := file.ignored():
         notes.append(f"These properties of {path} are ignored: {listed(ignored)}.")
     return Translated(options, tuple(notes))
@@ -233,25 +253,3 @@ class _File:
     def _misspelt(self, name: str) -> str:
         near = difflib.get_close_matches(name, self.properties.keys() - {name}, n=1, cutoff=0.8)
         return f", but {near[0]}" if near else ""
-
-
-def preset_note(name: str, given: Collection[str] = ()) -> str:
-    """How a preset ``ycsb-*`` differs from YCSB's workload, in the options that are not among ``given``; or empty."""
-    if name not in (f"ycsb-{letter}" for letter in "abcdef"):
-        return ""
-    ours, chosen = Workload(), "conflict_share" in given
-    zipfian = name != "ycsb-d" and not (chosen or "zipf" in given)
-    differences = {
-        "keys": (f"{ours.keys} keys", "--keys 1000", not chosen),
-        "distribution": (f"a {ours.distribution} distribution", "--distribution zipfian --key-draw ycsb", zipfian),
-        "value_bytes": (f"values of {ours.value_bytes} bytes", "--value-bytes 1kB", name != "ycsb-e"),
-        "preload": ("no preloading", "--preload", True),
-    }
-    left = [(what, flag) for option, (what, flag, differs) in differences.items() if differs and option not in given]
-    if not left:
-        return ""
-    read = "mostly reads the latest" if name == "ycsb-d" else "chooses among them by a Zipfian distribution"
-    return (
-        f"YCSB's workload {name[-1].upper()} preloads 1,000 records of 1 kB and {read}, but the preset {name} has "
-        f"{listed([what for what, _ in left])}. To come closer, add {' '.join(flag for _, flag in left)}."
-    )

@@ -159,7 +159,7 @@ REFUSED = {
     "'raft', want='p50'": "use metric='p50'",
     "'raft', want='outag <= 1s'": "did you mean 'outage'?",
     "'raft', rounds=0": "rounds 0 is out of range",
-    "'raft', seed='x'": "seed 'x' is invalid",
+    "'raft', seed='x'": "seed='x' is invalid",
     "'raft', session=None": "use pytest --quorumbench-address",
     "'raft', latancy='1ms'": "did you mean 'latency'?",
 }

@@ -11,7 +11,7 @@ from protocols.family import Family
 from ... import plugins
 from ...errors import UsageError, unknown_name
 from ...subject import Subject
-from ...workload.loads import REGISTER, check_preload, kind_of, other_mixes, served, with_functions
+from ...workload.loads import REGISTER, check_preload, kind_of, only_reads, other_mixes, served, with_functions
 from ...workload.maelstrom import LIN_KV
 from ...workload.plugged import plugged_workload
 from ...workload.presets import PRESETS
@@ -35,6 +35,8 @@ def workload_of(options: TrialOptions, subject: Subject) -> Workload:
     family = subject.family
     workload = replace(_operations(options, subject), **_keys(options) | options.values_for("workload"))
     workload.validate()
+    if options.preload is None and not isinstance(options.workload, Workload) and only_reads(workload, family):
+        workload = replace(workload, preload=True)
     check_preload(workload, family)
     if options.conflict_share is not None:
         workload = with_conflicts(workload, options.conflict_share)
@@ -102,8 +104,6 @@ def _check_served(workload: Workload, family: Family) -> None:
 def _keys(options: TrialOptions) -> dict[str, Any]:
     """The fields that say how keys are chosen and filled, where they are not just the value of an option."""
     fields: dict[str, Any] = {}
-    if options.workload == "ycsb-d":
-        fields["distribution"] = "latest"
     if options.zipf is not None:
         fields |= {"distribution": "zipfian", "skew": options.zipf}
     # An option that is given at its default must leave the same trial as none.

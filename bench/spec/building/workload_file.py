@@ -1,4 +1,4 @@
-"""``--workload FILE`` as the options that it stands for; see :mod:`bench.workload.ycsb`."""
+"""``--workload FILE`` or ``ycsb-a`` as the options that it stands for; see :mod:`bench.workload.ycsb`."""
 
 from __future__ import annotations
 
@@ -29,9 +29,11 @@ def expanded(options: TrialOptions) -> TrialOptions:
     Raises:
         UsageError: the file is invalid, or another option chooses the operations too.
     """
+    given = options.given()
+    if isinstance(options.workload, str) and options.workload in ycsb.CORE:
+        return options.over(TrialOptions.read(ycsb.preset_options(options.workload, given, options.key_draw)))
     if not names_file(options.workload):
         return options
-    given = options.given()
     for name in given.keys() & {"mix", "write_share"}:
         raise UsageError(f"give --workload or {flag(name)}, not both")
     translated = ycsb.translate(Path(str(options.workload)), given, options.key_draw)
@@ -39,7 +41,5 @@ def expanded(options: TrialOptions) -> TrialOptions:
 
 
 def workload_notes(workload: str, given: Collection[str], key_draw: str | None = None) -> tuple[str, ...]:
-    """What a workload file stands for, or how a preset differs from YCSB; ``given``: the options that are set."""
-    if names_file(workload):
-        return ycsb.translate(Path(workload), given, key_draw).notes
-    return tuple(filter(None, [ycsb.preset_note(workload, given)]))
+    """What a workload file stands for. ``given`` names the options that are set."""
+    return ycsb.translate(Path(workload), given, key_draw).notes if names_file(workload) else ()

@@ -31,7 +31,8 @@ family = Family(
     tolerates=lambda n: (n - (n - 1) // 3 - 1) // 2,
     lies=LIES,
     liars=lambda n: (n - 1) // 3,
-    sized=lambda config, n: "PBFT needs four servers to tolerate one that lies. Give --nodes 4." if n < 4 else "",
+    default_nodes=lambda config: 4,
+    sized=lambda config, n: "With fewer than four servers, PBFT tolerates none that lies." if n < 4 else "",
     # A majority is no quorum: of five replicas four must hear each other.
     lives_partitioned=lambda config: False,
     # Between a request and its execution lie three delays between replicas, and as many syncs.

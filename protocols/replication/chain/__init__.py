@@ -32,7 +32,7 @@ def stated(config: ServerConfig) -> tuple[str, ...]:
 def sized(config: ServerConfig, nodes: int) -> str:
     """The chain has ``length`` members, however many servers there are."""
     if config.length > nodes:
-        return f"A chain cannot be longer than the number of servers, here {nodes}. Raise --nodes for a longer one."
+        return f"A chain cannot be longer than the number of servers, here {nodes}."
     if config.length < nodes:
         return "The parameter length sets how many servers form the chain. The others are spares."
     return ""
@@ -81,6 +81,7 @@ family = Family(
     lagging=lagging,
     audits=audits,
     stated=stated,
+    default_nodes=lambda config: max(3, config.length),
     sized=sized,
     backpressure="sent_full",
     drift_ppm=lambda server, client: server.drift_bound_ppm,

@@ -1,4 +1,4 @@
-"""``--workload FILE`` reads YCSB's property files, and the presets say how they differ from YCSB."""
+"""``--workload FILE`` reads YCSB's property files, and the presets are YCSB's own."""
 
 from __future__ import annotations
 
@@ -9,9 +9,8 @@ from msgspec.structs import replace
 
 import bench
 from bench.errors import UsageError
-from bench.sweep import Options
 from bench.workload.spec import Workload
-from tests.bench.spec.describing import notes_about, protocol_sweep
+from tests.bench.spec.describing import notes_about
 
 SHOP = """# The catalogue of a shop, für Tests
 workload=site.ycsb.workloads.CoreWorkload
@@ -101,12 +100,6 @@ def test_a_target_below_zero_is_no_limit(tmp_path: Path) -> None:
     assert load(saved(tmp_path, SHOP.replace("=400", "=-1"))).closed
 
 
-def test_a_missing_threadcount_is_named(tmp_path: Path) -> None:
-    path = saved(tmp_path, "recordcount=30")
-    assert "YCSB would use one client" in notes_about({"workload": path})[-1]
-    assert "has no threadcount" not in " ".join(notes_about({"workload": path, "clients": 2}))
-
-
 def test_scans_make_it_a_workload_of_queries(tmp_path: Path) -> None:
     text = "recordcount=9\nreadproportion=0\nupdateproportion=0\nscanproportion=0.9\ninsertproportion=0.1"
     found = bench.make_trial("indexed", workload=saved(tmp_path, text)).workload
@@ -158,18 +151,21 @@ def test_a_name_wins_over_a_file_of_that_name(tmp_path: Path, monkeypatch: pytes
         load("./bnak")
 
 
-def test_a_preset_keeps_its_values_and_says_how_it_differs() -> None:
-    assert load("ycsb-a") == Workload(mix=(("read", 0.5), ("write", 0.5)))
-    assert notes_about({"workload": "ycsb-a"}) == [
-        "YCSB's workload A preloads 1,000 records of 1 kB and chooses among them by a Zipfian distribution, but the "
-        "preset ycsb-a has 16 keys, a uniform distribution, values of 16 bytes and no preloading. To come closer, add "
-        "--keys 1000 --distribution zipfian --key-draw ycsb --value-bytes 1kB --preload."
-    ]
-    assert notes_about({"workload": "ycsb-d", "keys": 1000, "value_bytes": 1000, "preload": True}) == []
-    assert notes_about({"workload": "register"}) == []
+@pytest.mark.parametrize(
+    ("name", "properties"),
+    [
+        ("ycsb-a", "readproportion=0.5 updateproportion=0.5 requestdistribution=zipfian"),
+        ("ycsb-c", "readproportion=1 updateproportion=0 requestdistribution=zipfian"),
+        ("ycsb-d", "readproportion=0.95 updateproportion=0 insertproportion=0.05 requestdistribution=latest"),
+        ("ycsb-f", "readproportion=0.5 updateproportion=0 readmodifywriteproportion=0.5 requestdistribution=zipfian"),
+    ],
+)
+def test_a_preset_is_the_file_of_ycsb(tmp_path: Path, name: str, properties: str) -> None:
+    preset = load(name)
+    assert preset == load(saved(tmp_path, "\n".join(["recordcount=1000", *properties.split()])))
+    assert (preset.keys, preset.value_bytes, preset.preload, preset.key_draw) == (1000, 1000, True, "ycsb")
 
 
-def test_a_sweep_has_a_note_for_each_workload_without_what_it_varies() -> None:
-    first, second = protocol_sweep(["raft"], {"workload": "ycsb-a,ycsb-b", "keys": "1,2"}, {}, Options())[0].stated
-    assert "preset ycsb-a has a uniform" in first
-    assert "preset ycsb-b has a uniform" in second
+def test_an_option_replaces_what_a_preset_says() -> None:
+    own = load("ycsb-a", keys=16, distribution="uniform", value_bytes=16, preload=False)
+    assert own == Workload(mix=(("read", 0.5), ("write", 0.5)))

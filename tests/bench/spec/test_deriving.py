@@ -1,0 +1,173 @@
+"""The duration, the rate and the keys follow from all cells, from the goal, from a baseline or from the folder."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+import msgspec
+import pytest
+from click.testing import CliRunner
+
+import bench
+from bench.cli import main
+from bench.compare import compare
+from bench.compare.sides import of_results
+from bench.spec.command import command_of
+from bench.spec.needs import Needs
+from bench.sweep import Options, RunFolder, Sweep, SweepResult
+from bench.trial import Trial
+
+from .test_build import trial_of
+
+SECOND = 10**9
+CRASH = "crash leader at 1s"
+
+
+@pytest.fixture(autouse=True)
+def _plain_needs(monkeypatch: pytest.MonkeyPatch) -> None:
+    """A cell fails over in a second per server, and sustains 3,000 requests per second divided among its servers."""
+
+    def needs_of(trial: Trial) -> Needs:
+        return Needs(failover_s=trial.nodes, operation_s=0.001, rate=3000 / trial.nodes, keys=16, detects=False)
+
+    monkeypatch.setattr("bench.spec.deriving.needs_of", needs_of)
+
+
+def load(trial: Trial) -> tuple[float, float | None]:
+    return trial.duration / SECOND, trial.workload.rate
+
+
+@pytest.mark.parametrize(
+    ("options", "expected"),
+    [
+        ({}, (1, None)),
+        ({"runtime": "ray"}, (3, None)),
+        ({"warmup": 2}, (3, None)),
+        ({"rate": 25}, (5, 25)),  # 125 requests
+        ({"fault": CRASH}, (6, 200)),  # 1 s, a failover of 3 s, and 1.5 s
+        ({"fault": f"{CRASH} for 10s"}, (16, 200)),  # the failover may be repeated after the return
+        ({"fault": "surge by 2x at 1s for 2s"}, (5, 200)),  # it causes no failover
+        ({"fault": f"{CRASH} for 1s every 10s"}, (26, 200)),  # the third is at 21 s
+        ({"fault": f"{CRASH} for 1s every 10s until 12s"}, (16, 200)),
+        ({"fault": CRASH, "nodes": 21}, (24, 100)),
+        ({"fault": CRASH, "clients": 2}, (6, None)),
+        ({"fault": CRASH, "threads": 2}, (6, None)),
+        ({"fault": CRASH, "duration": 2, "rate": 7}, (2, 7)),
+        ({"nemesis": True}, (12, 200)),  # four failovers
+        ({"nemesis": True, "nemesis_interval": 3}, (30, 200)),
+        ({"mutant": "double-vote", "fault": CRASH}, (6, None)),
+    ],
+)
+def test_a_single_trial_and_its_command(options: dict[str, Any], expected: tuple[float, float | None]) -> None:
+    trial = bench.make_trial("raft", **options)
+    assert load(trial) == expected
+    assert trial_of(command_of(trial)) == trial
+
+
+def by_hand(trial: Callable[..., Trial], **fields: Any) -> list[Trial]:
+    return [
+        cell.template for cell in Sweep(name="s", question="?", grid={"nodes": [3, 21]}, trial=trial, **fields).cells()
+    ]
+
+
+def test_a_sweep_derives_again_what_its_trials_have_marked() -> None:
+    def crashing(nodes: int) -> Trial:
+        return bench.make_trial("raft", nodes=nodes, fault=CRASH)
+
+    made_earlier = {nodes: crashing(nodes) for nodes in (3, 21)}
+    for trials in (
+        by_hand(crashing),
+        by_hand(lambda nodes: made_earlier[nodes]),
+        by_hand(lambda nodes: msgspec.structs.replace(crashing(3), nodes=nodes)),
+        by_hand(lambda nodes: bench.make_trial("raft", nodes=nodes), faults=[CRASH]),
+    ):
+        assert list(map(load, trials)) == [(24, 100)] * 2
+
+
+def test_a_value_that_a_script_sets_afterwards_wins() -> None:
+    def trial(nodes: int) -> Trial:
+        return msgspec.structs.replace(bench.make_trial("raft", nodes=nodes, fault=CRASH), duration=2 * SECOND)
+
+    assert list(map(load, by_hand(trial))) == [(2, 100)] * 2
+
+
+def test_all_cells_get_as_many_repetitions() -> None:
+    trials = by_hand(lambda nodes: bench.make_trial("raft", nodes=nodes, fault=f"{CRASH} for 1s every 10s"))
+    assert [(each.duration / SECOND, len(each.faults)) for each in trials] == [(84, 9)] * 2
+
+
+def test_the_cell_without_a_fault_has_the_load_of_the_others() -> None:
+    cells = Sweep.of("raft", {"fault": ["none", CRASH]}, runtime="sim").cells()
+    assert [load(cell.template) for cell in cells] == [(6, 200)] * 2
+
+
+@pytest.mark.parametrize(
+    ("want", "rate", "keys"),
+    [
+        ("p99", 200, 16),
+        ("throughput", None, 16),
+        ("p99 <= 1s, throughput >= 10", None, 16),
+        ("outage <= 50ms", 500, 16),  # 20 requests in that time, rounded up
+        ("outage <= 1ms", 1000, 16),  # it sustains no more
+        ("no lost writes, then p50", 200, 100_000),
+        ("no lost writes, no stale reads", 200, 16),
+    ],
+)
+def test_the_goal_shapes_the_load(want: str, rate: float | None, keys: int) -> None:
+    (cell,) = Sweep.of("raft", fault=CRASH, runtime="sim").chosen(Options(want=want))
+    assert (cell.template.workload.rate, cell.template.workload.keys) == (rate, keys)
+
+
+def test_a_load_that_only_reads_finds_its_keys_written() -> None:
+    reading = bench.run_trial("raft", write_share=0, rate=200)
+    assert (reading.result.spec.workload.preload, reading.result.verdict) == (True, "valid")
+    without = bench.make_trial("raft", write_share=0, preload=False)
+    assert trial_of(command_of(without)) == without != bench.make_trial("raft", write_share=0)
+
+
+@pytest.mark.parametrize(("protocol", "param", "nodes"), [("pbft", {}, 4), ("chain", {"length": 5}, 5)])
+def test_a_protocol_gets_the_servers_that_it_needs(protocol: str, param: dict[str, Any], nodes: int) -> None:
+    assert bench.make_trial(protocol, param=param).nodes == nodes
+    assert trial_of(command_of(bench.make_trial(protocol, param=param, nodes=3))).nodes == 3
+
+
+def swept(folder: Path, nodes: str, *more: str) -> tuple[set[tuple[float, float | None]], str]:
+    """The loads of the folder's latest trials, and the output."""
+    words = f"sweep raft nodes={nodes} --fault '{CRASH}' --runtime sim --seeds 1 --jobs 1 --plain --no-invariants"
+    done = CliRunner().invoke(main, [*shlex.split(words), "--out", str(folder), *more])
+    rows = RunFolder(folder).rows()
+    return {load(row.result.spec) for row in rows if row.sitting == rows[-1].sitting}, done.output
+
+
+@pytest.fixture
+def _no_report(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("bench.report.render", lambda result, path, **_: path)
+
+
+@pytest.mark.usefixtures("_no_report")
+def test_a_resumed_folder_keeps_its_values_unless_new_cells_need_others(tmp_path: Path) -> None:
+    assert swept(tmp_path, "4")[0] == {(7, 200)}
+    assert swept(tmp_path, "3")[0] == {(7, 200)}
+    loads, output = swept(tmp_path, "3,5")
+    assert loads == {(8, 200)} and "a duration of 8s instead of a duration of 7s" in output
+    assert {row.result.duration_s for row in SweepResult.load(tmp_path).rows} == {8}
+
+
+@pytest.mark.usefixtures("_no_report")
+def test_a_baseline_supplies_its_values(tmp_path: Path) -> None:
+    swept(tmp_path / "before", "3,4")
+    assert swept(tmp_path / "after", "3", "--baseline", str(tmp_path / "before"))[0] == {(7, 200)}
+    words = ["run", "raft", "--fault", CRASH, "--no-store", "--json", "-", "--baseline", str(tmp_path / "after")]
+    assert msgspec.json.decode(CliRunner().invoke(main, words).stdout)["duration_s"] == 7
+
+
+def test_sides_that_derived_different_values_are_not_compared() -> None:
+    result = bench.run_trial("raft", rate=200).result
+    values = msgspec.structs.replace(result.spec.derived, duration=2 * SECOND)
+    longer = msgspec.structs.replace(result, spec=result.spec.with_derived(values))
+    before, after = of_results("a", [result]), of_results("b", [longer])
+    assert (compare(before, after).exit_code(), len(compare(before, after).other_defaults)) == (3, 1)
+    assert compare(before, before).other_defaults == ()
