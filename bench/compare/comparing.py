@@ -23,7 +23,7 @@ from ..results.harmed import Harmed
 from ..stats.significance import FEWEST
 from ..summary.outcomes import OVERLOAD, outcomes_of
 from ..trial import promises
-from ..trial.derived import in_words
+from ..trial.derived import derived_text
 from ..units import plural
 from .changes import Change, Pair
 from .differences import Difference, differences
@@ -238,7 +238,7 @@ def _other_rules(before: Side, after: Side) -> bool:
 def _other_defaults(before: Side, after: Side) -> tuple[str, ...]:
     old, new = before.derived.values(), after.derived.values()
     names = (name for name in old if new.get(name, old[name]) != old[name])
-    return tuple(f"{in_words(name, old[name])} against {in_words(name, new[name])}" for name in names)
+    return tuple(f"{derived_text(name, old[name])} against {derived_text(name, new[name])}" for name in names)
 
 
 def _only_violations(before: Side, after: Side, cells: Sequence[str], alpha: float, notes: list[str]) -> Comparison:

@@ -16,7 +16,7 @@ from ..spec.sharing import Shared, outlasting, shared_by
 from ..spec.sweep_options import Options
 from ..summary.aim import aim_of
 from ..trial import Trial
-from ..trial.derived import Derived, in_words
+from ..trial.derived import Derived, derived_text
 from ..units import listed
 
 if TYPE_CHECKING:
@@ -40,7 +40,7 @@ def changes(options: Options, derived: Derived) -> list[str]:
     before, now = _stored(options).values(), derived.values()
     if not (names := [name for name in before if now.get(name, before[name]) != before[name]]):
         return []
-    said = listed([f"{in_words(name, now[name])} instead of {in_words(name, before[name])}" for name in names])
+    said = listed([f"{derived_text(name, now[name])} instead of {derived_text(name, before[name])}" for name in names])
     return [f"These cells need {said}, so the stored trials run again."]
 
 

@@ -25,7 +25,7 @@ from ..execution.plan import Listed, Plan
 from ..execution.pools import Here, choose, on_cluster
 from ..execution.preloads import announcement
 from ..execution.recorder import Recorder
-from ..execution.runner import Budget, Runner, stop_on_sigterm
+from ..execution.runner import Budget, Runner, estimate_live_s, stop_on_sigterm
 from ..execution.worker import ENTRY, THEN, bundle_of
 from ..report.libraries import imported_meanwhile
 from ..report.sentences.capacity import MARGIN, PROBES
@@ -39,7 +39,7 @@ from ..results.store import Description
 from ..runtime import gcs
 from ..spec.sweep_options import Options
 from ..summary.goals import goal_of
-from ..units import plural
+from ..units import exact_duration, in_words, plural
 from .bookkeeping import Bookkeeping
 from .capacity import Probed, Searching
 from .plan import CellJob, Fixed, UntilNarrow
@@ -52,6 +52,9 @@ PREVIEW_SHARE = 0.05
 """The preview may take ``PREVIEW_S`` seconds plus this share of the budget."""
 LIVE_SHARE = 0.75
 """The share of the budget that live trials may use, if the sweep also has simulated trials."""
+
+LONG_S = 60.0
+"""Live trials that take longer than this together are announced."""
 
 
 def how_to_resume(folder: Path) -> str:
@@ -159,9 +162,17 @@ class Phases(Bookkeeping):
         for text in filter(None, (announcement(simulated, self.entry), announcement(live))):
             print(text, flush=True)
 
+    def _announce_length(self) -> None:
+        """A derived duration can make a live sweep long without the user having typed any long time."""
+        trials = [cell.template for cell in self.cells if cell.lives and "duration" in cell.template.derived_values]
+        if (total_s := self.live * sum(map(estimate_live_s, trials))) > LONG_S:
+            load = exact_duration(trials[0].duration)
+            print(f"Each trial needs {load} of load, so the live ones need {in_words(total_s)} in a row.", flush=True)
+
     def _run(self) -> SweepResult:
         self._open_folder()
         self._announce_preload()
+        self._announce_length()
         self.progress = self._make_progress(self.board)
         plans_need_results = self.precision is not None or self.searches or self.options.decide
         recorder = Recorder(

@@ -49,7 +49,7 @@ class Derived(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True, eq=
         return {name: value for name in NAMES if (value := getattr(self, name)) is not None}
 
 
-def in_words(name: str, value: float) -> str:
+def derived_text(name: str, value: float) -> str:
     """One derived value for people, such as ``a duration of 4s``."""
     if name == "duration":
         return f"a duration of {exact_duration(int(value))}"
