@@ -61,7 +61,9 @@ def trials(stage: str, file: str) -> Iterator[Trial]:
     load: dict[str, Any] = {"latency": "exponential(3ms)", "rate": 50, "clients": 3, "keys": 2, "duration": 4}
     if stage == "election":
         load["liveness"] = 1
-    first = "power-loss at 2s for 1s" if stage == "persistence" else "partition isolate leader at 2s for 1s"
+    first = (
+        "power-loss at 2s for 1s" if stage == "persistence" else "partition isolate leader at 2s for 1s clients random"
+    )
     yield make_trial(file, fault=first, **load)
     for seed in range(1, 31):
         if stage == "persistence":

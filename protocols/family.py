@@ -274,6 +274,8 @@ class Family:
             ``load.bytes``. That costs time for every message.
         all_to_all: whether every server may send to all others, or keeps track of them. Memory or time then grows with
             the square of their number, and a trial with too many links is refused.
+        independent_servers: whether its servers serve requests without messages to each other. A partition, a slow link
+            or a lossy link of a server then hits its links to the clients, as that of a single server does.
         datagrams: whether its real counterparts send datagrams, so that it keeps plain links beside a real server.
         stated: server config -> sentences that a report must show beside its numbers, such as an assumed service time.
         sized: (server config, servers) -> a sentence like those of ``stated``, if that number of servers does not mean
@@ -361,6 +363,7 @@ class Family:
 
     # What its links need.
     all_to_all: bool = False
+    independent_servers: bool = False
     datagrams: bool = False
 
     # What reports say and draw.

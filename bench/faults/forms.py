@@ -90,6 +90,7 @@ class Form:
 _AT = {"at": ("at", START)}
 _LENGTH = {**_AT, "for": ("length", TIME)}
 _DOWN = {**_AT, "for": ("down", TIME)}
+_CLIENTS = {"clients": ("clients", SIDES)}
 _VIA = {"via": ("target", WORD), **_AT}
 
 FORMS: dict[str, Form] = {
@@ -136,11 +137,11 @@ FORMS: dict[str, Form] = {
     ),
     "partition": Form(
         Partition,
-        "Links are cut between groups of nodes. Clients fall on random sides; with 'clients connected' at the end, "
-        "they still reach all servers.",
+        "Links are cut between groups of servers, and clients still reach all of them. With 'clients random' they "
+        "fall on random sides, and with 'clients all' they all lose the target.",
         ("shape", "target"),
-        {**_LENGTH, "clients": ("clients", SIDES)},
-        optional={"target": "random", "clients": "random"},
+        {**_LENGTH, **_CLIENTS},
+        optional={"target": "random", "clients": "connected"},
     ),
     "cut": Form(
         Cut,
@@ -163,16 +164,17 @@ FORMS: dict[str, Form] = {
     ),
     "slow-link": Form(
         SlowLink,
-        "Every message to or from the node is delayed by this much; any latency distribution is accepted. TARGET "
-        "can also be links, as for cut.",
-        keywords={"by": ("extra", DELAY), **_LENGTH},
+        "Every message between the node and another server is delayed by this much; any latency distribution is "
+        "accepted. 'clients all' or 'clients random' adds its links to clients. TARGET can also be links, as for cut.",
+        keywords={"by": ("extra", DELAY), **_LENGTH, **_CLIENTS},
+        optional={"clients": "connected"},
     ),
     "lossy-link": Form(
         LossyLink,
-        "Messages to or from the node are lost or duplicated with these probabilities. TARGET can also be links, "
-        "as for cut.",
-        keywords={"by": ("loss", SHARE), "duplication": ("duplication", SHARE), **_LENGTH},
-        optional={"duplication": 0.0},
+        "Messages between the node and another server are lost or duplicated with these probabilities. TARGET and "
+        "'clients' are as for slow-link.",
+        keywords={"by": ("loss", SHARE), "duplication": ("duplication", SHARE), **_LENGTH, **_CLIENTS},
+        optional={"duplication": 0.0, "clients": "connected"},
     ),
     "send-omission": Form(
         SendOmission,

@@ -168,7 +168,8 @@ def _crash_loop(draw: _Draw, at: int) -> list[AnyFault]:
 def _partition(draw: _Draw, at: int) -> AnyFault:
     shape = draw.pick(*((shape, 1) for shape in SHAPES))
     target = draw.pick(("random", 1), ("leader", 1))
-    return Partition(at=at, shape=shape, target=target, length=draw.length(at))  # type: ignore[arg-type]
+    length = draw.length(at)
+    return Partition(at=at, shape=shape, target=target, length=length, clients="random")  # type: ignore[arg-type]
 
 
 def _pause(draw: _Draw, at: int) -> AnyFault:
@@ -179,12 +180,14 @@ def _pause(draw: _Draw, at: int) -> AnyFault:
 def _slow_link(draw: _Draw, at: int) -> AnyFault:
     mean = draw.rng.randint(5, 100) * 1_000_000
     extra = draw.rng.choice((Constant(mean), Exponential(mean)))
-    return SlowLink(at=at, target=draw.some(), extra=extra, length=draw.length(at))
+    return SlowLink(at=at, target=draw.some(), extra=extra, length=draw.length(at), clients="all")
 
 
 def _lossy_link(draw: _Draw, at: int) -> AnyFault:
     loss, duplication = draw.share(0.05, MOST_LOSS), draw.share(0.0, 0.3)
-    return LossyLink(at=at, target=draw.some(), loss=loss, duplication=duplication, length=draw.length(at))
+    return LossyLink(
+        at=at, target=draw.some(), loss=loss, duplication=duplication, length=draw.length(at), clients="all"
+    )
 
 
 def _clock_jump(draw: _Draw, at: int) -> AnyFault:
@@ -220,7 +223,8 @@ def _membership(draw: _Draw, at: int) -> list[AnyFault]:
     faults: list[AnyFault] = [change for change in changes if change is not None]
     if draw.cuts and faults and draw.operator.random() < 0.4:
         when = max(GRAIN, at + draw.operator.randint(-2, 2) * 1_000_000)
-        faults.append(Partition(at=when, shape="halves", target="leader", length=draw.length(max(at, when))))
+        length = draw.length(max(at, when))
+        faults.append(Partition(at=when, shape="halves", target="leader", length=length, clients="random"))
     return faults
 
 

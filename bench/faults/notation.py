@@ -78,7 +78,7 @@ def parse_repeated(text: str) -> tuple[AnyFault, int | None, int | None]:
 
 def _begins_with_keyword(words: Sequence[str], form: Form) -> bool:
     """``clients`` is also a target, and is the keyword only before one of its values."""
-    if words[0] == "clients" and {"random", "connected"}.isdisjoint(words[1:2]):
+    if words[0] == "clients" and {"connected", "random", "all"}.isdisjoint(words[1:2]):
         return False
     return words[0] in form.keywords
 

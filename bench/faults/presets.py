@@ -54,7 +54,7 @@ PRESETS: dict[str, Preset] = {
         (
             "send-omission {one} by 0.7 at {10%} for {20%}",
             "receive-omission {two} by 0.7 at {40%} for {20%}",
-            "lossy-link {one} by 0.7 at {70%} for {20%}",
+            "lossy-link {one} by 0.7 at {70%} for {20%} clients all",
         ),
     ),
     "timing": Preset(
@@ -62,7 +62,7 @@ PRESETS: dict[str, Preset] = {
         "or slow by 30%, and one that jumps.",
         (
             "slow-node {one} by 20x at {5%} for {15%}",
-            "slow-link {two} by exponential({3%}) at {25%} for {15%}",
+            "slow-link {two} by exponential({3%}) at {25%} for {15%} clients all",
             "pause {one} at {45%} for {10%}",
             "clock-drift {two} by 300000ppm at {60%} for {15%}",
             "clock-drift {one} by -300000ppm at {75%} for {15%}",

@@ -20,6 +20,9 @@ from ..network.latency import Latency
 from ..units import plural
 from .daemons import DAEMONS
 
+Reach = Literal["connected", "random", "all"]
+"""Whose links to the target a fault of servers hits too: those of no client, of a random half, or of all clients."""
+
 
 class _Fault(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     at: int
@@ -100,18 +103,19 @@ class Stall(_Fault, frozen=True, tag="stall"):
     length: int
 
 
-class Partition(_Fault, frozen=True, tag="partition", omit_defaults=True):
+class Partition(_Fault, frozen=True, tag="partition"):
     """Links are cut for ``length``.
 
-    Shapes: ``halves`` (a random majority from the rest), ``isolate`` (the target from everybody), ``majority-ring``
-    (every node sees a majority, no two the same), ``bridge`` (two halves that share one node), ``one-way`` (messages
-    to the target are lost, its own arrive). ``clients`` fall on ``random`` sides, or stay ``connected`` to all servers.
+    Shapes: ``halves`` (a random majority from the rest), ``isolate`` (the target from the other servers),
+    ``majority-ring`` (every server sees a majority, no two the same), ``bridge`` (two halves that share one server),
+    ``one-way`` (messages to the target are lost, its own arrive). ``clients`` stay ``connected`` to all servers, fall
+    on ``random`` sides, or are ``all`` on the side without the target.
     """
 
     shape: Literal["halves", "isolate", "majority-ring", "bridge", "one-way"]
     target: str
     length: int
-    clients: Literal["random", "connected"] = "random"
+    clients: Reach = "connected"
 
 
 class Cut(_Fault, frozen=True, tag="cut"):
@@ -130,23 +134,29 @@ class SlowNode(_Fault, frozen=True, tag="slow-node"):
 
 
 class SlowLink(_Fault, frozen=True, tag="slow-link"):
-    """Every message to or from the target takes ``extra`` longer. The target may be links, as ``n1-n2,n1>n3``."""
+    """Every message between the target and another server takes ``extra`` longer.
+
+    The target may be links, as ``n1-n2,n1>n3``. With ``clients`` as ``all`` or ``random``, the fault also hits the
+    target's links to all clients or to a random half.
+    """
 
     target: str
     extra: Latency
     length: int
+    clients: Reach = "connected"
 
 
 class LossyLink(_Fault, frozen=True, tag="lossy-link"):
-    """Every message to or from the target is lost with probability ``loss`` and duplicated with ``duplication``.
+    """Every message between the target and another server is lost with probability ``loss``.
 
-    The target may be links, as ``n1-n2,n1>n3``.
+    It is duplicated with ``duplication``. The target and ``clients`` are as for :class:`SlowLink`.
     """
 
     target: str
     loss: float
     length: int
     duplication: float = 0.0
+    clients: Reach = "connected"
 
 
 class SendOmission(_Fault, frozen=True, tag="send-omission"):

@@ -9,7 +9,7 @@ from random import Random
 
 from ..errors import UsageError, unknown_name
 from ..network.spec import Network
-from .spec import Cut, LossyLink, Membership, Partition, SlowLink
+from .spec import Cut, LossyLink, Membership, Partition, Reach, SlowLink
 from .values import parse_links
 
 WORDS = ("leader", "follower", "random", "minority", "majority", "servers", "clients", "client")
@@ -61,11 +61,11 @@ def named_links(fault: object) -> tuple[tuple[str, str], ...]:
     """
     if isinstance(fault, Cut):
         return fault.links
-    return parse_links(fault.target) if isinstance(fault, SlowLink | LossyLink) and _is_links(fault.target) else ()
+    return parse_links(fault.target) if isinstance(fault, SlowLink | LossyLink) and is_links(fault.target) else ()
 
 
-def _is_links(target: str) -> bool:
-    """A hyphen may also be part of the name of a zone or a role, as in ``zone:eu-n1`` and ``web-client``."""
+def is_links(target: str) -> bool:
+    """Whether a target names links. A hyphen may also be part of a name, as in ``zone:eu-n1`` and ``web-client``."""
     if ">" in target or "," in target:
         return True
     first, hyphen, second = target.partition("-")
@@ -273,11 +273,33 @@ def links_of(nodes: Sequence[str], servers: Sequence[str], clients: Sequence[str
     return list(dict.fromkeys(pairs))
 
 
-def partition_links(
-    fault: Partition, target: Sequence[str], servers: Sequence[str], clients: Sequence[str], rng: Random
+def reach_of(fault: Partition | SlowLink | LossyLink, *, alone: bool) -> Reach:
+    """Which clients lose or suffer their links to the servers that the fault names.
+
+    A fault that has no used link between servers to hit takes those of all clients, or it would do nothing.
+    ``alone``: there is one server, or the servers serve without each other.
+    """
+    everybody = isinstance(fault, Partition) and fault.shape in ("isolate", "one-way") and fault.target == "servers"
+    return "all" if fault.clients == "connected" and (alone or everybody) else fault.clients
+
+
+def degraded_links(
+    reach: Reach, target: Sequence[str], servers: Sequence[str], clients: Sequence[str], rng: Random
 ) -> list[tuple[str, str]]:
-    """The directed links that this partition cuts, sorted. The other arguments are as for :func:`partition_groups`."""
-    return sorted(partition_groups(fault.shape, target, servers, clients if fault.clients == "random" else (), rng))
+    """The directed links that a slow or lossy link of these nodes hits. ``reach`` is from :func:`reach_of`."""
+    hit = clients if reach == "all" else _coin(clients, rng) if reach == "random" else ()
+    return links_of(target, servers, hit)
+
+
+def partition_links(
+    shape: str, reach: Reach, target: Sequence[str], servers: Sequence[str], clients: Sequence[str], rng: Random
+) -> list[tuple[str, str]]:
+    """The directed links that a partition cuts, sorted. A client that is its target is cut off whatever the ``reach``.
+
+    ``reach`` is from :func:`reach_of`, and the other arguments are as for :func:`partition_groups`.
+    """
+    hit = [name for name in clients if reach != "connected" or name in target]
+    return sorted(partition_groups(shape, target, servers, hit, rng, divided=reach != "all"))
 
 
 def clients_cut_off(cut: Iterable[tuple[str, str]], target: Collection[str], servers: Collection[str]) -> int:
@@ -294,36 +316,39 @@ def clients_cut_off(cut: Iterable[tuple[str, str]], target: Collection[str], ser
 
 
 def partition_groups(
-    shape: str, target: Sequence[str], servers: Sequence[str], clients: Sequence[str], rng: Random
+    shape: str, target: Sequence[str], servers: Sequence[str], clients: Sequence[str], rng: Random, divided: bool = True
 ) -> Pairs:
     """The directed links that a partition cuts.
 
-    Clients fall on random sides: some stay with the side that is cut off, and see what it still answers. Clients do not
-    talk to each other, so no link between two is listed.
+    Clients do not talk to each other, so no link between two is listed.
 
     Args:
         shape: see :class:`bench.faults.spec.Partition`.
         target: nodes the partition turns on. ``halves`` puts them, filled up at random, in the smaller half (of an even
             number neither half is a majority); ``isolate`` and ``one-way`` keep the links among them; ``bridge`` takes
             its first server for the bridge; ``majority-ring`` has no use for it.
-        servers, clients: all of them.
+        servers: all of them.
+        clients: those that take a side.
         rng: draws sides.
+        divided: clients fall on random sides, so that some stay with the target and see what it still answers. If
+            not, none stays with it. ``bridge`` and ``majority-ring`` have no side of the target, and always draw.
     """
     names, others = sorted(servers), sorted(clients)
     chosen = [name for name in names if name in target]
     cut = [name for name in (*names, *others) if name in target]
+    may_stay = others if divided else []
     match shape:
         case "halves":
             rest = [name for name in names if name not in chosen]
             fill = rng.sample(rest, max(0, min(len(rest), len(names) // 2 - len(chosen))))
-            side = {*chosen, *fill, *_coin(others, rng)}
+            side = {*chosen, *fill, *_coin(may_stay, rng)}
             return _cut(names, others, lambda a, b: (a in side) == (b in side))
         case "isolate":
             # clients stay with an isolated server, if there is one to stay with
-            side = {*cut, *(_coin(others, rng) if chosen else ())}
+            side = {*cut, *(_coin(may_stay, rng) if chosen else ())}
             return _cut(names, others, lambda a, b: (a in side) == (b in side))
         case "one-way":
-            heard = {*cut, *(_coin(others, rng) if chosen else ())}
+            heard = {*cut, *(_coin(may_stay, rng) if chosen else ())}
             return _cut(names, others, lambda a, b: b not in cut or a in heard)
         case "majority-ring":
             return _majority_ring(names, others, rng)

@@ -15,11 +15,12 @@ from .spec import (
     Depose,
     Idle,
     LoadChange,
+    LossyLink,
     Membership,
-    Partition,
     PowerLoss,
     RetryStorm,
     RollingRestart,
+    SlowLink,
     ZoneLoss,
 )
 from .targets import ZONE, check_target, is_one_server, named_links, words_of
@@ -51,12 +52,8 @@ def validate_target(
             check_target(fault.target, servers, names, zones, roles)
         if isinstance(fault, Byzantine) and fault.target in ("clients", "client", *names):
             raise UsageError("only servers lie")
-        if (
-            isinstance(fault, Partition)
-            and fault.clients == "connected"
-            and fault.target in ("clients", "client", *names)
-        ):
-            raise UsageError("with 'clients connected', the target must be servers")
+        if isinstance(fault, SlowLink | LossyLink) and fault.clients != "connected" and named_links(fault):
+            raise UsageError(f"'clients {fault.clients}' does not go with named links: name those too, as n1-clients")
         if isinstance(fault, Membership) and fault.node not in servers:
             if not is_one_server(fault.node):
                 raise UsageError(f"there is no server {fault.node!r}: they are {servers[0]} to {servers[-1]}")

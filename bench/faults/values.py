@@ -89,8 +89,8 @@ def _damage(text: str) -> str:
 
 
 def _sides(text: str) -> str:
-    if text not in ("random", "connected"):
-        raise UsageError(f"it is random (they fall on random sides) or connected (none is cut off), not {text!r}")
+    if text not in ("connected", "random", "all"):
+        raise UsageError(f"it is connected (no client is hit), random (a random half is) or all, not {text!r}")
     return text
 
 
@@ -174,5 +174,5 @@ WORD = Value("leader", str, str)
 BUILD = Value("./new", str, str)
 LIE = Value("BEHAVIOUR", str, str)
 DAEMON = Value("ntpd", str, str)
-SIDES = Value("connected", _sides, str)
+SIDES = Value("random", _sides, str)
 DAMAGE = Value("corrupt", _damage, str)

@@ -20,8 +20,8 @@ import msgspec
 from ..atomic import write_file
 from ..bundle import families
 from ..errors import UsageError
-from ..faults.notation import format_fault
 from ..faults.repeats import parse_faults
+from ..faults.stored_texts import as_stored, to_store
 from ..faults.values import format_latency
 from ..network.latency import Constant, Empirical, parse_latency
 from ..subject import protocol_of, subject_of
@@ -48,7 +48,8 @@ class Scenario:
         seed: seed of the nodes' random draws (in a trial also of the links'); None: as in ``bench explore``.
         steps: one per line; without them it is a trial.
         duration: of the load, as in ``1.5s`` (trial).
-        faults, operations: in their notations (trial).
+        faults, operations: in their notations (trial). A partition, a slow link or a lossy link hits clients here, as
+            the nemesis does, unless it says ``clients connected``.
         more: other fields of :class:`bench.trial.Trial` (trial).
     """
 
@@ -100,7 +101,7 @@ class Scenario:
         trial = msgspec.structs.replace(
             trial,
             params=params,
-            faults=parse_faults(self.faults, trial.duration),
+            faults=parse_faults(map(as_stored, self.faults), trial.duration),
             workload=msgspec.structs.replace(trial.workload, script=script),
         )
         trial.validate()
@@ -184,7 +185,7 @@ def of_trial(trial: Trial, fails: str) -> Scenario:
         **_common(trial, fails),
         seed=trial.seed,
         duration=exact_duration(trial.duration),
-        faults=[format_fault(fault) for fault in trial.faults],
+        faults=[to_store(fault) for fault in trial.faults],
         operations=[format_call(call) for call in trial.workload.script],
         more=more,
     )

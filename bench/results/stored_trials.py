@@ -12,6 +12,8 @@ from typing import Any
 import msgspec
 from msgspec.structs import replace
 
+from ..faults.stored_texts import as_stored
+from ..faults.targets import is_links
 from ..files.stored import upgraded
 from ..files.text import json_text
 from ..trial import Result, Trial
@@ -20,6 +22,7 @@ from .stored_outages import with_outage_ranges
 
 _EARLIER = b'"time_series"'
 """Every release up to 0.6.0 stored this field, and no later one does."""
+_OF_LINKS = {"partition": "random", "slow-link": "all", "lossy-link": "all"}
 _VOID_CAUSES = {
     "the load fell short": "shortfall",
     "the load generator was the bottleneck": "generator",
@@ -69,10 +72,16 @@ def _upgrade_trial(stored: dict[str, Any]) -> None:
     for fault in stored.get("faults", ()):
         if fault.get("type") == "action":  # up to release 0.6.0, it had the fields of a change of members
             fault.pop("node", None)
+        if fault.get("type") in _OF_LINKS and "clients" not in fault:  # up to release 0.6.0, these hit the clients too
+            named = fault["type"] != "partition" and is_links(fault["target"])
+            fault["clients"] = "connected" if named else _OF_LINKS[fault["type"]]
 
 
 def _upgrade_result(stored: dict[str, Any]) -> None:
     _upgrade_trial(stored["spec"])
+    for fired in stored.get("faults", ()):
+        if fired["start"] < stored["spec"]["duration"]:  # the partition after the load never hit clients
+            fired["detail"] = as_stored(fired.get("detail", "")).removesuffix(" clients connected")
     if stored.get("timeline") is None:
         stored["timeline"] = _coarse_timeline(stored["time_series"][: int(stored["duration_s"])])
     if (bias := stored.get("bias")) and bias.get("generator_cpu") and not bias.get("generator_cpus"):

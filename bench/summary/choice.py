@@ -14,7 +14,6 @@ from ..stats.contest import CHALLENGERS, DECIDED, EQUAL, Entry, Form, Reason, st
 from ..stats.decision import ANSWER, Frequency, Standard
 from ..stats.sample import Sample
 from .cells import Group
-from .cut_off import only_cut_off
 from .differences import Side, clear_differences, concession
 from .goals import Goal
 from .judging import Finding, Outcome
@@ -49,7 +48,6 @@ class Decision:
         rivals: the cells beside the winner that had no violation, the nearest first.
         asked: further metrics that the user asked to see, and ``shown``: all those of the table.
         standard: by which its differences are tested.
-        cut_off: the longest outage was that of a client that a fault cut off, so that of all requests is ranked.
         findings: what the trials of each cell say of each bound, by its text.
         futile: it is undecided, and further trials under the same load would not change that.
     """
@@ -72,7 +70,6 @@ class Decision:
     asked: tuple[Measure, ...] = ()
     shown: tuple[Measure, ...] = ()
     standard: Standard = ANSWER
-    cut_off: bool = False
     findings: Mapping[Group, Mapping[str, Finding]] = field(default_factory=dict)
     futile: bool = False
 
@@ -245,9 +242,6 @@ def decide(
     # Where every cell did the same harm, doing less of it comes before speed.
     shared = [name for name in harms.WORDS if left and all(outcomes[group].get(name) for group in left)]
     ranking = ranking if goal.order else [*(measure(name) for name in shared if name not in bounded), *ranking]
-    longest = measure(LONGEST_OUTAGE)
-    if cut_off := longest in ranking and only_cut_off(group.trials for group in left):
-        ranking = list(dict.fromkeys(measure(OUTAGE) if each == longest else each for each in ranking))
     counting, standard = avoidable(within, bounded), ANSWER.among(decisions)
     unresolved = _unresolved(findings)
     for group in [group for group in unresolved if group not in within]:  # a bad outcome may yet rule it out
@@ -279,7 +273,6 @@ def decide(
         rivals=tuple(group for group in (found.leader, *found.rivals) if group is not None and group is not winner),
         shown=tuple(shown),
         standard=standard,
-        cut_off=cut_off,
         findings=findings,
         futile=found.futile,
     )

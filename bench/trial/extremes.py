@@ -129,8 +129,8 @@ def _deposed(trial: Trial, family: Family, rng: Random) -> Trial:
     # The other half aims at votes: servers restart within a term, and messages arrive again some terms later.
     depose = Depose(at=0, length=length, restart=0.0 if "crash" in family.excludes else 0.6)
     delay = Mixture(((0.75, Constant(0)), (0.25, Uniform(0, 8 * _timescale(trial, family)))))
-    late = SlowLink(at=0, target="servers", extra=delay, length=length)
-    twice = LossyLink(at=0, target="servers", loss=0.0, duplication=0.9, length=length)
+    late = SlowLink(at=0, target="servers", extra=delay, length=length, clients="all")
+    twice = LossyLink(at=0, target="servers", loss=0.0, duplication=0.9, length=length, clients="all")
     return replace(_with(trial, depose, late, twice), network=replace(trial.network, fifo=False))
 
 
@@ -150,8 +150,10 @@ def _late(trial: Trial, family: Family, rng: Random) -> Trial:
     longest = rng.choice((_timescale(trial, family), 4 * _timescale(trial, family), 2 * SECOND))
     share = rng.choice((0.02, 0.05, 0.1))
     delay = Mixture(((1 - share, Constant(0)), (share, Uniform(0, longest))))
-    late = SlowLink(at=0, target="servers", extra=delay, length=trial.duration)
-    twice = LossyLink(at=0, target="servers", loss=0.0, duplication=rng.choice((0.15, 0.4)), length=trial.duration)
+    late = SlowLink(at=0, target="servers", extra=delay, length=trial.duration, clients="all")
+    twice = LossyLink(
+        at=0, target="servers", loss=0.0, duplication=rng.choice((0.15, 0.4)), length=trial.duration, clients="all"
+    )
     return replace(_with(trial, late, twice), network=replace(trial.network, fifo=False))
 
 
@@ -164,7 +166,7 @@ def _slow(trial: Trial, family: Family, rng: Random) -> Trial:
     faults, at = [], rng.randint(0, 500) * MS
     while at < trial.duration:
         length = min(rng.randint(200, 1200) * MS, trial.duration - at)
-        faults.append(SlowLink(at=at, target="servers", extra=delay, length=length))
+        faults.append(SlowLink(at=at, target="servers", extra=delay, length=length, clients="all"))
         at += length + rng.randint(200, 800) * MS
     return _with(trial, *faults)
 
@@ -218,7 +220,7 @@ def _gap(trial: Trial, family: Family, rng: Random) -> Trial:
         case "server":
             outage = [Crash(at=at, target=server, down=length)]
         case "partition":
-            outage = [Partition(at=at, shape="isolate", target=server, length=length)]
+            outage = [Partition(at=at, shape="isolate", target=server, length=length, clients="random")]
         case "clients":
             outage = [Pause(at=at, target="clients", length=length)]
         case "all":

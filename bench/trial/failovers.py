@@ -55,7 +55,7 @@ def failover(
     faults: dict[str, AnyFault] = {
         "kill": Crash(at=at, target="leader", down=length),
         "pause": Pause(at=at, target="leader", length=length),
-        "partition": Partition(at=at, shape="isolate", target="leader", length=length),
+        "partition": Partition(at=at, shape="isolate", target="leader", length=length, clients="random"),
     }
     if fault not in faults:
         raise unknown_name("fault", fault, FAULTS)

@@ -149,11 +149,11 @@ def _first(contest: Contest, found: Sequence[Finalist], best: Finalist) -> str:
     harm = " Compare their harm before you choose." * any(each.harmful for each in remaining)
     if standing.form == EQUAL:
         matters = bool(harm) or contest.judgement.risk is not None
-        close = wording.equal(names, [each.title for each in contest.ranked], (), matters=matters) + harm
+        close = wording.equal(names, [each.title for each in contest.study.objectives], (), matters=matters) + harm
         return f"{close} {'Keep' if mine else 'One of them is'} {leader}: {metrics_text}."
     reasons, labels = dict.fromkeys(standing.doubts.values()), labels_of(study)
     doubts = in_a_list(
-        [contest.ranked[each].title if isinstance(each, int) else _noun(each, labels) for each in reasons]
+        [contest.study.objectives[each].title if isinstance(each, int) else _noun(each, labels) for each in reasons]
     )
     lead = f"Keep {leader}, for now" if mine else f"So far, {leader} leads"
     why = "this load cannot show" if standing.futile else "the trials are too few to compare"
@@ -163,19 +163,19 @@ def _first(contest: Contest, found: Sequence[Finalist], best: Finalist) -> str:
 
 def beside_its_rival(contest: Contest, found: Sequence[Finalist], best: Finalist) -> list[str]:
     """What clearly differs between the recommended setting and its nearest rival, and what it does not promise."""
-    judged, cut_off = contest.judgement, contest.ranked != list(contest.study.objectives)
+    judged = contest.judgement
 
     def at(point: Point) -> Finalist:
         return next(each for each in found if each.point == point)
 
-    said = [wording.CUT_OFF] * cut_off
+    said: list[str] = []
     rival = None if judged.rival is None else at(judged.rival)
     # The baseline has its own sentence, and so has a better setting that was set aside.
-    if rival is not None and not rival.aside and (cut_off or rival is not baseline(found, best)):
+    if rival is not None and not rival.aside and rival is not baseline(found, best):
         rows = [contest.rows[found.index(each)] for each in (best, rival)]
         parts = []
         for difference in judged.differences:
-            objective = next(each for each in contest.ranked if each.name == difference.metric)
+            objective = next(each for each in contest.study.objectives if each.name == difference.metric)
             if isinstance(objective.figure, Searched):
                 continue
             estimates = (Estimate.stored(metrics.estimate(row.found, objective)) for row in rows)

@@ -10,7 +10,6 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
 
-from ..metrics.catalog import LONGEST_OUTAGE, OUTAGE
 from ..results.decision import Difference, Judgement
 from ..stats.contest import EQUAL, Entry, Standing, best_of
 from ..stats.decision import ANSWER, Frequency
@@ -19,7 +18,6 @@ from ..stats.sample import Sample
 from ..summary import Group
 from ..summary import metrics as summary
 from ..summary.choice import allowed_harms
-from ..summary.cut_off import only_cut_off
 from ..summary.differences import Side, clear_differences
 from ..summary.outcomes import RISKS, VOID, is_final
 from ..summary.promises import risk_of
@@ -149,7 +147,6 @@ class Contest:
         feasible: those that keep the constraints and are not set aside.
         safe: those of them that are not passed over for a safer one.
         front: those of the safe ones that no other dominates.
-        ranked: the objectives, with the outage of all requests in place of that of a client that was cut off.
         samples: of each row, one for each objective.
     """
 
@@ -169,9 +166,7 @@ class Contest:
         ]
         self.feasible = [at for at in range(len(rows)) if admitted[at] and not self.aside[at]]
         self.safe = [self.feasible[at] for at in safest([rows[at].found for at in self.feasible], study)]
-        self.ranked = [self._ranked(each) for each in study.objectives]
-        as_ranked = replace(study, objectives=self.ranked)
-        self.samples: list[list[Sample]] = samples_of([row.found for row in rows], self.safe, as_ranked)
+        self.samples: list[list[Sample]] = samples_of([row.found for row in rows], self.safe, study)
         self.front = [self.safe[at] for at in pareto(costs_of([self.samples[at] for at in self.safe]))]
 
     @cached_property
@@ -198,10 +193,15 @@ class Contest:
         """The decision as it is stored."""
         found, rows, winner = self.standing, self.rows, self.winner
         rival = next(iter(self.rivals), None)
-        causes = {at: why if isinstance(why, str) else self.ranked[why].name for at, why in found.ruled_out.items()}
+        causes = {
+            at: why if isinstance(why, str) else self.study.objectives[why].name for at, why in found.ruled_out.items()
+        }
         differences: tuple[Difference, ...] = ()
         if winner is not None and rival is not None:
-            sides = {each.name: (self._side(winner, at), self._side(rival, at)) for at, each in enumerate(self.ranked)}
+            sides = {
+                each.name: (self._side(winner, at), self._side(rival, at))
+                for at, each in enumerate(self.study.objectives)
+            }
             differences = clear_differences(sides, proven=causes.get(rival, ""))
         sound = [row.group for at, row in enumerate(rows) if not self.constraints[at][VIOLATIONS].broken]
         equal = [rows[at].group for at in found.remaining if found.form == EQUAL]
@@ -218,13 +218,9 @@ class Contest:
         )
 
     def _side(self, row: int, objective: int) -> Side:
-        return Side(self.samples[row][objective], metrics.estimate(self.rows[row].found, self.ranked[objective]))
-
-    def _ranked(self, objective: Objective) -> Objective:
-        trials = (metrics.results(metrics.worst_parts(self.rows[at].found, objective)[0]) for at in self.safe)
-        if objective.figure == LONGEST_OUTAGE and only_cut_off(trials):
-            return replace(objective, figure=OUTAGE, label="outage of all requests")
-        return objective
+        return Side(
+            self.samples[row][objective], metrics.estimate(self.rows[row].found, self.study.objectives[objective])
+        )
 
     def _entry(self, at: int, bad: Sequence[str]) -> Entry:
         """A row as a contest sees it. More trials may clear it of a bad outcome, or of a constraint in doubt."""

@@ -63,7 +63,10 @@ def trial(setting: str, phase2: int, affected: int, seed: int) -> Trial:
     victims = ([leader] if setting == "leader down" else []) + others
     if setting == "followers slow":
         extra = Constant(nanoseconds(SLOW_MS / 1e3))
-        late = [SlowLink(at=0, target=name, extra=extra, length=nanoseconds(1)) for name in victims[:affected]]
+        late = [
+            SlowLink(at=0, target=name, extra=extra, length=nanoseconds(1), clients="all")
+            for name in victims[:affected]
+        ]
         return rack(phase2, seed, 1.0, *late)
     down = [Crash(at=nanoseconds(0.5), target=name, down=nanoseconds(DOWN_S)) for name in victims[:affected]]
     return rack(phase2, seed, 3.5, *down)

@@ -35,7 +35,10 @@ def asked(*changes: str) -> tuple[AnyFault, ...]:
 
 
 SWAP = asked("+n4", "+n5", "-n1", "-n2")
-UNAWARE = (Partition(at=AT - nanoseconds(0.01), shape="isolate", target="n3", length=nanoseconds(0.5)), *asked("-n3"))
+UNAWARE = (
+    Partition(at=AT - nanoseconds(0.01), shape="isolate", target="n3", length=nanoseconds(0.5), clients="random"),
+    *asked("-n3"),
+)
 """n3 is cut off while it is removed, so that it goes on standing for election when it is back."""
 SCENARIOS: dict[str, tuple[int, dict[str, Any], tuple[AnyFault, ...]]] = {
     "add an empty server": (4, {"initial_servers": 3}, asked("+n4")),

@@ -62,7 +62,13 @@ def trial(system: str, clients: int, fault: str, timeout: str) -> Trial:
         "none": (),
         "crash": (Crash(at=nanoseconds(FAULT_AT_S), target="leader", down=nanoseconds(LENGTH_S)),),
         "partition": (
-            Partition(at=nanoseconds(FAULT_AT_S), shape="isolate", target="leader", length=nanoseconds(LENGTH_S)),
+            Partition(
+                at=nanoseconds(FAULT_AT_S),
+                shape="isolate",
+                target="leader",
+                length=nanoseconds(LENGTH_S),
+                clients="random",
+            ),
         ),
     }[fault]
     return Trial(

@@ -53,7 +53,7 @@ def trial(setting: str, reads: str) -> Trial:
 
 def _cut_off(at_s: float, ppm: float) -> tuple[AnyFault, ...]:
     """The leader alone with some of the clients. Who is elected has a fast clock as a rule: it must be made slow."""
-    cut = Partition(at=nanoseconds(at_s), shape="isolate", target="leader", length=nanoseconds(1.5))
+    cut = Partition(at=nanoseconds(at_s), shape="isolate", target="leader", length=nanoseconds(1.5), clients="random")
     slow = ClockDrift(at=nanoseconds(at_s - 0.3), target="leader", ppm=ppm, length=nanoseconds(1.8))
     return (slow, cut) if ppm else (cut,)
 

@@ -32,7 +32,7 @@ def trial(snapshot_entries: int) -> Trial:
         },
         faults=(
             Crash(at=nanoseconds(5), target="follower", down=nanoseconds(2)),
-            Partition(at=nanoseconds(10), shape="isolate", target="follower", length=nanoseconds(5)),
+            Partition(at=nanoseconds(10), shape="isolate", target="follower", length=nanoseconds(5), clients="random"),
         ),
         workload=Workload(clients=16, rate=1000.0, keys=500, mix=(("write", 0.9), ("read", 0.1))),
     )

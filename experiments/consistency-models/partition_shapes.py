@@ -57,7 +57,10 @@ def trial(system: str, shape: str) -> Trial:
     """A second of warm-up, then two seconds under the partition, which are what is measured."""
     protocol, params = SYSTEMS[system]
     target = "leader" if protocol == "raft" else "random"
-    cut = Partition(at=nanoseconds(1), shape=shape, target=target, length=nanoseconds(2)) if shape != "none" else None  # type: ignore[arg-type]
+    at, length = nanoseconds(1), nanoseconds(2)
+    cut = None
+    if shape != "none":
+        cut = Partition(at=at, shape=shape, target=target, length=length, clients="random")  # type: ignore[arg-type]
     return Trial(
         protocol=protocol,
         nodes=5,

@@ -39,7 +39,8 @@ def trial(drift: float, bound: float) -> Trial:
         network=Network(latency=Lognormal(nanoseconds(0.001), 0.3)),
         params={"term_s": TERM_S, "drift_bound": bound},
         faults=tuple(
-            Partition(at=nanoseconds(at), shape="isolate", target="leader", length=nanoseconds(1.5)) for at in CUTS_S
+            Partition(at=nanoseconds(at), shape="isolate", target="leader", length=nanoseconds(1.5), clients="random")
+            for at in CUTS_S
         ),
         workload=Workload(clients=6, rate=500.0, keys=2, mix=(("read", 0.8), ("write", 0.2))),
     )

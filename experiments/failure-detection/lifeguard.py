@@ -37,7 +37,8 @@ def slowness(slow: int, late_s: float) -> tuple[AnyFault, ...]:
     length = nanoseconds(CRASH_S - WARM_S)
     extra = Exponential(nanoseconds(late_s))
     return tuple(
-        SlowLink(at=nanoseconds(WARM_S), target=f"n{number + 1}", extra=extra, length=length) for number in range(slow)
+        SlowLink(at=nanoseconds(WARM_S), target=f"n{number + 1}", extra=extra, length=length, clients="all")
+        for number in range(slow)
     )
 
 

@@ -74,7 +74,9 @@ def trial(
     disturbed = tuple(
         Pause(at=nanoseconds(WARM_S), target=f"n{number + 1}", length=nanoseconds(stall_s))
         if stall_s
-        else SlowLink(at=nanoseconds(WARM_S), target=f"n{number + 1}", extra=late, length=nanoseconds(SLOW_S))
+        else SlowLink(
+            at=nanoseconds(WARM_S), target=f"n{number + 1}", extra=late, length=nanoseconds(SLOW_S), clients="all"
+        )
         for number in range(slow)
     )
     return Trial(

@@ -30,11 +30,13 @@ SYSTEMS: dict[str, tuple[str, dict[str, Any]]] = {
 }
 SHAPES: dict[str, AnyFault | None] = {
     "none": None,
-    "one link 20 ms slow": SlowLink(at=AT, target="follower", extra=Constant(nanoseconds(0.02)), length=LENGTH),
+    "one link 20 ms slow": SlowLink(
+        at=AT, target="follower", extra=Constant(nanoseconds(0.02)), length=LENGTH, clients="all"
+    ),
     "another paused": Pause(at=AT, target="follower", length=nanoseconds(0.2)),
     "another killed": Crash(at=AT, target="follower", down=LENGTH),
     "leader killed": Crash(at=AT, target="leader", down=LENGTH),
-    "leader cut off": Partition(at=AT, shape="isolate", target="leader", length=LENGTH),
+    "leader cut off": Partition(at=AT, shape="isolate", target="leader", length=LENGTH, clients="random"),
 }
 """The leader of a group is whoever orders its messages. Clients fall on random sides of a cut."""
 

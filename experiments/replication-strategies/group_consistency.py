@@ -36,7 +36,9 @@ PARTITION_S = 26
 def trial(level: str, condition: str, apply_delay_s: float) -> Trial:
     """The partition needs a long run, so its load is lower."""
     healthy = condition == HEALTHY
-    cut = Partition(at=nanoseconds(1), shape="isolate", target="follower", length=nanoseconds(PARTITION_S))
+    cut = Partition(
+        at=nanoseconds(1), shape="isolate", target="follower", length=nanoseconds(PARTITION_S), clients="random"
+    )
     params = {"preset": "mysql", "group_replication_consistency": level, "apply_delay_s": apply_delay_s}
     return open_loop(
         "groupreplication",

@@ -47,7 +47,9 @@ def trial(repairs: str, after_s: float) -> Trial:
             "anti_entropy_s": 0.5 if "trees" in on else 0.0,
             "hint_interval_s": 0.25,
         },
-        faults=(Partition(at=nanoseconds(0.4), shape="isolate", target="n3", length=nanoseconds(1.0)),),
+        faults=(
+            Partition(at=nanoseconds(0.4), shape="isolate", target="n3", length=nanoseconds(1.0), clients="random"),
+        ),
         workload=Workload(clients=8, rate=400.0, keys=100, mix=(("read", 0.5), ("write", 0.5)), value_bytes=64),
     )
 

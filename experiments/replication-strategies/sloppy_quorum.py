@@ -26,7 +26,7 @@ def trial(sloppy: bool, trouble: str) -> Trial:
     """Five servers, three replicas a key, majorities; for 1.5 of 3 seconds two servers are down or cut off."""
     at, length = nanoseconds(0.75), nanoseconds(1.5)
     down = (Crash(at=at, target="n1", down=length), Crash(at=at, target="n2", down=length))
-    cut = (Partition(at=at, shape="halves", target="n1", length=length),)
+    cut = (Partition(at=at, shape="halves", target="n1", length=length, clients="random"),)
     return Trial(
         protocol="leaderless",
         nodes=5,

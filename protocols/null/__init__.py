@@ -9,6 +9,7 @@ family = Family(
     paper="none: it measures the runtime, not an algorithm",
     server=Server,
     client=Client,
+    independent_servers=True,
     server_config=ServerConfig,
     client_config=ClientConfig,
     invariants=list,

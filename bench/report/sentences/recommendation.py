@@ -11,7 +11,7 @@ from ...summary.judging import Outcome
 from ...summary.metrics import measure
 from ...summary.outcomes import outcomes_of
 from ...units import listed
-from . import unresolved, wording
+from . import unresolved
 from .choice import choice_text, short_choice, undecided_line, untried, why_unserved
 from .effects import effects_text, further_effects
 from .phrases import (
@@ -59,8 +59,6 @@ def _answer(summary: Summary) -> list[str]:
 
 def _which_outage(summary: Summary) -> list[str]:
     """Which of the table's outages counted, where that is not the one that the reader would expect."""
-    if any(each.cut_off for each in summary.decisions):
-        return [wording.CUT_OFF]
     of_all, longest = measure(OUTAGE), measure(LONGEST_OUTAGE)
     wanted = summary.goal.columns.get("outage") == LONGEST_OUTAGE
     if wanted and any(value_of(group, of_all) != value_of(group, longest) for group in summary.leading):

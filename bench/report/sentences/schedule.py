@@ -27,8 +27,8 @@ FAILOVER_TIMEOUT = re.compile(r"((election|view|failover|broker_session)_)?timeo
 
 
 def remarks(results: Sequence[Result]) -> list[str]:
-    """Which faults were late, missing or cut off clients, whether the load was too short, and what was not tried."""
-    kinds = (_late_faults, _clients_cut_off, _idle_nemesis, _too_short, _cut_ramps, tour_remarks, nemesis_remarks)
+    """Which faults were late or missing, whether the load was too short, and what was not tried."""
+    kinds = (_late_faults, _idle_nemesis, _too_short, _cut_ramps, tour_remarks, nemesis_remarks)
     return [sentence for kind in kinds for sentence in kind(results)]
 
 
@@ -39,21 +39,6 @@ def fault_notes(results: Sequence[Result]) -> list[str]:
         notes = {fault.note for fault in result.faults if fault.note}
         trials.update(sorted(notes) if result.spec.nemesis is None else ())
     return [f"When a fault was due in {plural(count, 'trial')}, {note}." for note, count in trials.most_common(3)]
-
-
-def _clients_cut_off(results: Sequence[Result]) -> Iterable[str]:
-    """A partition that is aimed at servers loses these clients' requests too, which few readers expect."""
-    counts, totals = [], set()
-    for result in results:
-        for fault in result.faults if result.spec.nemesis is None else ():
-            if fault.clients_cut_off and not any(node.startswith("c") for node in fault.targets):
-                counts.append(fault.clients_cut_off)
-                totals.add(result.spec.workload.clients)
-    if counts:
-        subject = "A partition" if len(counts) == 1 else f"{len(counts):,} partitions each"
-        number = " to ".join(map(str, sorted({min(counts), max(counts)})))
-        clients = plural(max(totals), "client") if len(totals) == 1 else "the clients"
-        yield f"{subject} also cut off {number} of {clients}. To cut off none, add 'clients connected' to the fault."
 
 
 def _cut_ramps(results: Iterable[Result]) -> Iterable[str]:

@@ -16,9 +16,6 @@ TRADE_MARK = "leads"
 """What it calls a leader that promises less than another setting."""
 TIMES = 1.5
 """From this ratio on, a difference is given as a factor."""
-CUT_OFF = (
-    "In every setting, a client that the fault cut off waited for it to end, so the outage of all requests is ranked."
-)
 
 
 def decided(setting: str, reason: str, *, current: bool = False) -> str:

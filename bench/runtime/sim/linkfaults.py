@@ -13,11 +13,12 @@ from ...faults.spec import AnyFault
 from ...faults.targets import (
     Found,
     clients_cut_off,
+    degraded_links,
     ends_of,
     links_between,
-    links_of,
     named_links,
     partition_links,
+    reach_of,
     roles_of,
 )
 from ...network.latency import sampler
@@ -55,6 +56,9 @@ class LinkFaults(Firing):
         if pairs := links_between(fault, found):
             self._sever(fault, [], pairs, fault.length, roles=roles_of(found))
 
+    def _reach(self, fault: spec.Partition | spec.SlowLink | spec.LossyLink) -> spec.Reach:
+        return reach_of(fault, alone=len(self.world.servers) == 1 or self.family.independent_servers)
+
     def _partition(self, fault: spec.Partition) -> None:
         self._split(fault, [machine.name for machine in self.world.clients])
 
@@ -65,7 +69,7 @@ class LinkFaults(Firing):
     def _split(self, fault: spec.Partition, clients: list[str]) -> None:
         machines = self._machines(fault.target)
         names, servers = ([machine.name for machine in each] for each in (machines, self.world.servers))
-        pairs = partition_links(fault, names, servers, clients, self.rng)
+        pairs = partition_links(fault.shape, self._reach(fault), names, servers, clients, self.rng)
         self._sever(fault, machines, pairs, fault.length, clients_cut_off=clients_cut_off(pairs, names, servers))
 
     def _retry_storm(self, fault: spec.RetryStorm) -> None:
@@ -85,7 +89,10 @@ class LinkFaults(Firing):
             machines = [world.machines[name] for name in ends_of(pairs)]
         else:
             machines = self._machines(fault.target)
-            pairs = links_of(*([machine.name for machine in each] for each in (machines, world.servers, world.clients)))
+            names, servers, clients = (
+                [each.name for each in some] for some in (machines, world.servers, world.clients)
+            )
+            pairs = degraded_links(self._reach(fault), names, servers, clients, self.rng)
         return machines, [world.link(world.machines[source], target) for source, target in pairs], found
 
     def _slow_link(self, fault: spec.SlowLink) -> None:

@@ -40,7 +40,7 @@ def _for_any_seed(trial: Trial) -> Trial:
     """The trial with a partition in place of a nemesis that draws faults of links for some seed."""
     if trial.nemesis is None or LINK_KINDS.isdisjoint(trial.nemesis.kinds or GENERAL["ray"]):
         return trial
-    partition = parse_fault("isolate n1 at 0s for 1s")
+    partition = parse_fault("isolate n1 at 0s for 1s clients random")
     return msgspec.structs.replace(trial, nemesis=None, faults=(*trial.faults, partition))
 
 

@@ -208,7 +208,9 @@ def between(
         raise UsageError(f"{system.name} cannot have the TCP proxy{' on several machines' * far}: leave --link out")
     found = _between_members(trial, hinders_members(trial, faults), system, machines)
     # some systems know a proxy between members only: their clients reach everybody at once
-    return found._replace(clients=front and (asked or clients or any(map(hits_clients, faults))))
+    alone = trial.nodes == 1 or can.independent_members
+    hit = any(hits_clients(fault, alone=alone) for fault in faults)
+    return found._replace(clients=front and (asked or clients or hit))
 
 
 def _between_members(trial: Trial, hindered: bool, system: Description[Any], machines: Machines | None) -> Between:

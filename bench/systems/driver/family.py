@@ -38,6 +38,7 @@ def family_of(system: Description[Any]) -> Family:
         kind=system.kind,
         background=system.background,
         values=system.values,
+        independent_servers=system.capabilities.independent_members,
         opinions=system.settles and Opinions(lambda view: (), system.settles, incidental="membership" not in kinds),
         allows=None if allows is None else lambda settings, client, nodes, kind: allows(settings, kind),
         in_run=lambda settings, client, nodes, kind, happened: system.in_run(settings, kind, happened),

@@ -276,7 +276,8 @@ class Injector:
         else:  # a network knows hosts, not the processes on them
             targets = self._reached if isinstance(fault, RetryStorm) else await self._aim.targets(fault)
             hosts = tuple(dict.fromkeys(map(layout.host_of, targets)))
-            between_hosts = troubles_of(fault, hosts, layout.hosts, self._reached, self._rng)
+            independent = self._run.family.independent_servers
+            between_hosts = troubles_of(fault, hosts, layout.hosts, self._reached, self._rng, independent=independent)
             if isinstance(fault, Partition):
                 cut_off = clients_cut_off(between_hosts, hosts, layout.hosts)
             troubles = of_hosts(between_hosts, layout)

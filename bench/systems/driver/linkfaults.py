@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from random import Random
 
 from ...faults.spec import AnyFault, Cut, LossyLink, Partition, RetryStorm, SlowLink
-from ...faults.targets import links_of, named_links, partition_links
+from ...faults.targets import degraded_links, links_of, named_links, partition_links, reach_of
 from ...runtime.ray.orders import LinkTrouble
 from ..declared.layout import Layout
 from ..proxy.links import Pair
@@ -33,12 +33,12 @@ def hits_members(fault: AnyFault, members: int) -> bool:
     return False
 
 
-def hits_clients(fault: AnyFault) -> bool:
-    """Whether it hits links between members and clients."""
+def hits_clients(fault: AnyFault, *, alone: bool) -> bool:
+    """Whether it hits links between members and clients. ``alone``: no member has another one to talk to."""
     if links := named_links(fault):
         return any(is_client(source) or is_client(target) for source, target in links)
-    if isinstance(fault, Partition):
-        return fault.clients == "random"
+    if isinstance(fault, Partition | SlowLink | LossyLink):
+        return is_client(fault.target) or reach_of(fault, alone=alone) != "connected"
     return isinstance(fault, LinkFault)
 
 
@@ -53,16 +53,29 @@ def trouble_of(fault: LinkFault) -> LinkTrouble:
 
 
 def troubles_of(
-    fault: LinkFault, targets: Collection[str], servers: Sequence[str], clients: Sequence[str], rng: Random
+    fault: LinkFault,
+    targets: Collection[str],
+    servers: Sequence[str],
+    clients: Sequence[str],
+    rng: Random,
+    *,
+    independent: bool = False,
 ) -> Troubles:
-    """What a fault does to which links; ``clients`` is empty if they are out of its reach."""
+    """What a fault does to which links; ``clients`` is empty if they are out of its reach.
+
+    ``independent``: the servers never talk to each other.
+    """
+    alone = independent or len(servers) == 1
     match fault:
         case Partition():
-            pairs: Iterable[Pair] = partition_links(fault, tuple(targets), servers, clients, rng)
+            reach = reach_of(fault, alone=alone)
+            pairs: Iterable[Pair] = partition_links(fault.shape, reach, tuple(targets), servers, clients, rng)
         case RetryStorm():
             pairs = links_of(clients, servers, clients)
+        case SlowLink() | LossyLink() if not named_links(fault):
+            pairs = degraded_links(reach_of(fault, alone=alone), tuple(targets), servers, clients, rng)
         case _:
-            pairs = named_links(fault) or links_of(tuple(targets), servers, clients)
+            pairs = named_links(fault)
     return dict.fromkeys(pairs, trouble_of(fault))
 
 

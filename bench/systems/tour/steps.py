@@ -108,7 +108,7 @@ def _succession(cast: Cast) -> list[Situation]:
     pause = Situation(f"a long pause of {who}", 2.0, [Move(0, f"pause {leader}", 1.6)], Place.SUCCESSION)
     if cast.servers == 1:
         return [pause]
-    isolate = Move(0, f"partition isolate {leader} clients connected", 1.7)
+    isolate = Move(0, f"partition isolate {leader}", 1.7)
     # A leader that waits for its disk cannot step down. After a pause, it often does before it answers any request.
     hang = Move(0.1, f"slow-disk {leader} by {{}}", 1.6, size=1.6, optional=True)
     # The followers hear a leader that hears nobody, so their timeouts may begin only when it has stepped down.

@@ -14,6 +14,7 @@ family = Family(
     paper="Birrell and Nelson: Implementing Remote Procedure Calls, 1984; Bloom, CACM 1970",
     server=Server,
     client=Client,
+    independent_servers=True,
     server_config=ServerConfig,
     client_config=ClientConfig,
     invariants=list,

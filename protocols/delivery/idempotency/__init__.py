@@ -14,6 +14,7 @@ family = Family(
     paper="Stripe: Idempotent requests; IETF draft: The Idempotency-Key HTTP Header Field",
     server=Server,
     client=Client,
+    independent_servers=True,
     server_config=ServerConfig,
     client_config=ClientConfig,
     invariants=list,

@@ -31,6 +31,7 @@ family = replace(
         {"fence": True, "quiet_s": 0.2, "ttl_s": 0.15, "answer_s": 0.02},
     ),
     knobs=KNOBS | {"failover_s": (0.06, 0.1), "lag_s": (0.01, 0.1), "work_s": (0.01,), "renew_s": (0.01, 0.03)},
+    independent_servers=False,
     audits=audits,
     all_to_all=True,
 )

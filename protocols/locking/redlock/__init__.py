@@ -15,6 +15,7 @@ family = Family(
     paper="Redis: Distributed Locks with Redis; Kleppmann: How to do distributed locking, 2016",
     server=Server,
     client=Client,
+    independent_servers=True,
     server_config=ServerConfig,
     client_config=ClientConfig,
     invariants=list,

@@ -14,6 +14,7 @@ family = Family(
     paper="DeCandia et al.: Dynamo, SOSP 2007, section 6.2 (fixed partitions); Chang et al.: Bigtable, OSDI 2006, 5",
     server=Server,
     client=Client,
+    independent_servers=True,
     server_config=StoreConfig,
     client_config=ClientConfig,
     invariants=invariants,

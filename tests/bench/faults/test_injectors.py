@@ -102,7 +102,7 @@ class TestEveryInjector:
         assert result.checks["liveness"] == "valid"
 
     def test_a_partition_counts_the_clients_on_the_side_of_its_target(self, run):
-        result, _ = run("isolate n1 at 100ms for 20ms every 200ms", duration=1)
+        result, _ = run("isolate n1 at 100ms for 20ms clients random every 200ms", duration=1)
         stranded = [sum((client, "n2") in fault.links for client in CLIENTS) for fault in result.faults]
         assert [fault.clients_cut_off for fault in result.faults] == stranded
         assert len(set(stranded)) > 1

@@ -13,10 +13,12 @@ from bench.faults.notation import format_fault, parse_fault
 from bench.faults.placeholders import split_faults
 from bench.faults.repeats import parse_faults
 from bench.faults.targets import clients_cut_off, named_links, partition_groups
+from bench.hunt.scenario import Scenario, of_trial
 from bench.hunt.shrink.explicit import explicit_faults
 from bench.report.sentences.schedule import fault_notes, remarks
+from bench.results.stored_trials import decode_trial
 from bench.run import run_trial
-from bench.trial import Recovery
+from bench.trial import Recovery, Trial
 
 
 def run(*faults, **options):
@@ -40,8 +42,8 @@ def test_links_are_distinguished_from_names_with_a_hyphen(target, count):
     [
         ("slow-link n1-n9 by 1ms at 1s for 1s", "the servers are n1 to n3"),
         ("slow-link n1,n2 by 1ms at 1s for 1s", "write n1-n2"),
-        ("isolate n1 at 1s for 1s clients none", "random .* or connected .* not 'none'"),
-        ("isolate clients at 1s for 1s clients connected", "the target must be servers"),
+        ("isolate n1 at 1s for 1s clients none", "connected .* random .* or all, not 'none'"),
+        ("slow-link n1-n2 by 1ms at 1s for 1s clients all", "named links"),
     ],
 )
 def test_wrong_links_and_sides_are_refused(fault, said):
@@ -49,10 +51,41 @@ def test_wrong_links_and_sides_are_refused(fault, said):
         run(fault)
 
 
-def test_clients_is_still_a_target_and_a_plain_partition_is_stored_as_before():
+def test_clients_is_still_a_target():
     assert parse_fault("isolate clients at 1s for 1s").target == "clients"
     assert parse_fault("halves clients connected at 1s for 1s").clients == "connected"
-    assert b"clients" not in msgspec.json.encode(parse_fault("halves at 1s for 1s"))
+
+
+def test_stored_faults_that_name_no_clients_still_hit_them():
+    texts = ["halves at 1s for 1s", "slow-link n1 by 1ms at 1s for 1s", "lossy-link n1-n2 by 0.5 at 1s for 1s"]
+    trial = Trial(protocol="raft", faults=tuple(map(parse_fault, texts)))
+    assert decode_trial(msgspec.json.encode(trial)) == trial == of_trial(trial, "liveness").trial()
+    stored = msgspec.to_builtins(trial)
+    for fault in stored["faults"]:
+        del fault["clients"]
+    scenario = Scenario(protocol="raft", fails="liveness", duration="5s", faults=texts)
+    for opened in (decode_trial(msgspec.json.encode(stored)), scenario.trial()):
+        assert [fault.clients for fault in opened.faults] == ["random", "all", "connected"]
+
+
+@pytest.mark.parametrize(
+    ("protocol", "nodes", "words", "added_s"),
+    [("raft", 3, "", 0.04), ("raft", 3, "clients all", 0.08), ("raft", 1, "", 0.04), ("abd", 2, "", 0.08)],
+)
+def test_a_slow_server_adds_its_delay_twice_per_round_trip_that_it_hits(protocol, nodes, words, added_s):
+    fault = f"slow-link {'leader' if protocol == 'raft' else 'n1'} by 20ms at 500ms for 1s {words}"
+    trial = make_trial(protocol, nodes=nodes, fault=fault, latency="1ms", rate=50, duration=2, write_share=1)
+    phases = run_trial(trial)[0].fault_phases
+    assert phases.during.latency_s.p50 - phases.before.latency_s.p50 == pytest.approx(added_s, abs=0.003)
+
+
+@pytest.mark.parametrize(
+    ("fault", "nodes", "lost"),
+    [("isolate n1", 3, 0), ("isolate n1 clients all", 3, 8), ("isolate n1", 1, 8), ("isolate servers", 3, 8)],
+)
+def test_a_partition_takes_the_clients_only_on_request_or_for_want_of_other_links(fault, nodes, lost):
+    links = run(f"{fault} at 100ms for 100ms", nodes=nodes, duration=0.3).faults[0].links
+    assert sum(source.startswith("c") and target == "n1" for source, target in links) == lost
 
 
 def test_a_link_that_loses_everything_leaves_the_other_follower_and_its_delay():
@@ -66,10 +99,9 @@ def test_a_link_that_loses_everything_leaves_the_other_follower_and_its_delay():
 
 
 def test_an_isolated_follower_costs_only_the_requests_of_the_clients_that_it_takes_along():
-    plain, connected = (run(f"isolate follower at 500ms for 1s {more}") for more in ("", "clients connected"))
+    plain, connected = (run(f"isolate follower at 500ms for 1s {more}") for more in ("clients random", ""))
     count = plain.faults[0].clients_cut_off
     assert count and plain.fault_phases.throughput_loss == pytest.approx(count / 8, abs=0.1)
-    assert f"cut off {count} of 8 clients" in remarks([plain])[0]
     assert (connected.fault_phases.throughput_loss, remarks([connected])) == (0, [])
 
 

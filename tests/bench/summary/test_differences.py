@@ -131,18 +131,6 @@ def test_the_paired_test_and_the_shared_spread_agree_with_scipy() -> None:
             assert spread.p_value(a, b) == pytest.approx(stats.ttest_ind(np.log(a), np.log(b)).pvalue)
 
 
-@pytest.mark.parametrize("want", ["", "outage"])
-def test_a_client_that_was_cut_off_in_every_setting_ranks_nothing(want: str) -> None:
-    said = told(cut_off(2.1), cut_off(0.6), want=want)
-    assert said.startswith("Choose nodes 2: it has the shortest outage (600 ms)") and "the fault cut off" in said
-    assert told(cut_off(2.1, waited=0.1), cut_off(0.6), want=want).startswith("Choose nodes 1")
-
-
-def test_a_setting_does_not_win_because_its_slow_median_hides_the_client_that_was_cut_off() -> None:
-    # Beside a median of 0.5 s, a wait of 3 s counts as a slow response, so that the longest outage is only 2.1 s.
-    assert told(cut_off(2.1, p50=0.5), cut_off(0.6)).startswith("Choose nodes 2: it has the shortest outage (600 ms)")
-
-
 def test_the_answer_names_the_outage_that_a_goal_means() -> None:
     assert told(cut_off(0.6), cell(), want="outage <= 1s").endswith('"outage" is the column "longest outage".')
     assert "column" not in told(cell(0.6), cell(), want="outage <= 1s")

@@ -15,7 +15,6 @@ from bench.tune.confirming import Again, Contest
 from bench.tune.log import Measurement
 
 from .made import by_nodes, cell
-from .test_differences import cut_off
 
 SEEDS = pytest.mark.parametrize("seeds", [30, pytest.param(600, marks=pytest.mark.long)])
 
@@ -52,14 +51,6 @@ def test_a_ranking_says_that_its_best_cell_is_ruled_out() -> None:
     found = ranking(by_nodes(cell(0.1, harm=stale), cell(0.2, harm=fresh)))
     assert found.best == "nodes 1"
     assert found.sentence().endswith("But the sweep rules out nodes 1, because it had stale reads (3%).")
-
-
-def test_a_study_does_not_rank_by_a_client_that_was_cut_off() -> None:
-    contest = as_study(by_nodes(cut_off(2.1), cut_off(0.6), want="outage"))
-    assert (contest.standing.form, contest.winner) == ("decided", 1)
-    found = contest.finalists()
-    said = " ".join(advice.beside_its_rival(contest, found, found[1]))
-    assert "a 71% shorter outage of all requests (600 ms against 2.10 s)" in said
 
 
 def test_a_study_calls_a_latency_lower_as_a_sweep_does() -> None:

@@ -7,7 +7,17 @@ from typing import Any
 
 from ....faults import spec
 from ....faults.spec import AnyFault
-from ....faults.targets import clients_cut_off, ends_of, links_between, links_of, named_links, partition_links, roles_of
+from ....faults.targets import (
+    clients_cut_off,
+    degraded_links,
+    ends_of,
+    links_between,
+    links_of,
+    named_links,
+    partition_links,
+    reach_of,
+    roles_of,
+)
 from .schedule import Schedule
 from .troubles import Pair
 
@@ -36,6 +46,10 @@ class ConditionFaults(Schedule):
             self._cut(fault, [], pairs, fault.length)
             self.records[-1]["roles"] = roles_of(found)
 
+    def _reach(self, fault: spec.Partition | spec.SlowLink | spec.LossyLink) -> spec.Reach:
+        supervisor = self.supervisor
+        return reach_of(fault, alone=len(supervisor.servers) == 1 or supervisor.family.independent_servers)
+
     def _fire_partition(self, fault: spec.Partition) -> None:
         self._split(fault, self.supervisor.exposed)
 
@@ -46,7 +60,7 @@ class ConditionFaults(Schedule):
     def _split(self, fault: spec.Partition, clients: tuple[str, ...]) -> None:
         names = self._names(fault.target)
         clients = clients or tuple(name for name in names if name in self.supervisor.clients)
-        pairs = partition_links(fault, names, self.supervisor.servers, clients, self.rng)
+        pairs = partition_links(fault.shape, self._reach(fault), names, self.supervisor.servers, clients, self.rng)
         self._cut(fault, names, pairs, fault.length)
         self.records[-1]["clients_cut_off"] = clients_cut_off(pairs, names, self.supervisor.servers)
 
@@ -65,14 +79,16 @@ class ConditionFaults(Schedule):
         self._degrade(fault, self.troubles.lossy, fault)
 
     def _degrade(self, fault: spec.SlowLink | spec.LossyLink, table: dict[Pair, list[Any]], what: Any) -> None:
-        """Hit the links that the fault names, or all links of its target."""
+        """Hit the links that the fault names, or those of its target."""
         found = self._found(fault)
         if named_links(fault):
             pairs = links_between(fault, found)
             self._trouble_links(fault, ends_of(pairs), table, what, fault.length, pairs)
             self.records[-1]["roles"] = roles_of(found)
         else:
-            self._trouble_links(fault, found[fault.target], table, what, fault.length)
+            names, supervisor = found[fault.target], self.supervisor
+            pairs = degraded_links(self._reach(fault), names, supervisor.servers, supervisor.exposed, self.rng)
+            self._trouble_links(fault, names, table, what, fault.length, pairs)
 
     def _trouble_links(
         self,
@@ -81,9 +97,9 @@ class ConditionFaults(Schedule):
         table: dict[Pair, list[Any]],
         what: Any,
         length: int,
-        pairs: list[Pair] | None = None,
+        pairs: list[Pair],
     ) -> None:
-        pairs = self._links_of(names) if pairs is None else list(dict.fromkeys(pairs))
+        pairs = list(dict.fromkeys(pairs))
         for pair in pairs:
             table.setdefault(pair, []).append(what)
         start = self.supervisor.impose()
