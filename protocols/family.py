@@ -237,6 +237,13 @@ class Family:
             them, and let a server tell the ``lies`` of that kind.
         timescale: the shortest timeout, in seconds, of servers with these parameters: on a network whose delays come
             near it the protocol promises safety only.
+        failover_s: (server config, client config, servers) -> the longest time, in seconds and without round trips,
+            that it should take to detect a failure, fail over and converge. The default duration outlasts it. None:
+            twice the longest timeout among the parameters, plus the longest interval.
+        turn_trips: round trips for which a request makes others on its key wait or abort. The default rate keeps a key
+            busy for at most half of the time. None: what its kind of workload declares, which is 0 for registers.
+        partitioned: (server config, servers) -> whether the servers divide the keys among them, so that the default
+            load needs thousands of keys to be spread evenly.
         ready: a mark that every server makes once it can serve, for protocols that have no single leader to wait for.
             The load begins when all servers have made it.
         lives_partitioned: whether, with these server parameters, the protocol promises to serve while a majority is
@@ -330,8 +337,11 @@ class Family:
     liars: Callable[[int], int] = lambda n: 0
     authenticated: Mapping[str, Any] | None = None
 
-    # When it must make progress.
+    # When it must make progress, and under which default load.
     timescale: Callable[[Any], float] = lambda config: 0.15
+    failover_s: Callable[[Any, Any, int], float] | None = None
+    turn_trips: float | None = None
+    partitioned: Callable[[Any, int], bool] = lambda config, nodes: False
     ready: str = ""
     lives_partitioned: Callable[[Any], bool] = lambda config: True
     backpressure: str = ""

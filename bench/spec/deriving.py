@@ -13,6 +13,7 @@ from ..trial import Trial
 from ..trial.derived import CLOSED_LOOP, Derived
 from ..units import nanoseconds, seconds
 from ..workload.loads import REGISTER, kind_of
+from ..workload.spec import Workload
 from .needs import Needs, needs_of
 
 SIMULATED_S, LIVE_S, REAL_S = 1.0, 3.0, 5.0
@@ -68,7 +69,8 @@ def derive(trials: Sequence[Trial], aim: Aim, fixed: Derived, *, live: bool = Fa
         is_open = not aim.throughput and _is_about_time(cells)
         rate = _rate([needs for _, needs in left_open["rate"]], aim) if is_open else CLOSED_LOOP
     if keys is None and left_open["keys"]:
-        keys = max(_keys(trial, needs, aim) for trial, needs in left_open["keys"])
+        few = any(_needs_few_keys(trial, needs) for trial, needs in left_open["keys"])
+        keys = max(_keys(trial, Workload().keys if few else needs.keys, aim) for trial, needs in left_open["keys"])
     if duration is None and (timed := [each for each in cells if "duration" in each[0].derived_values]):
         least_s = max(_least_s(trials, live), _for_requests_s([trial for trial, _ in timed], rate))
         duration = nanoseconds(_rounded_up(max(_duration_s(trial, needs, least_s) for trial, needs in timed)))
@@ -108,10 +110,15 @@ def _rate(cells: Sequence[Needs], aim: Aim) -> float:
     return next((each for each in sustained if each >= wanted), sustained[-1])
 
 
-def _keys(trial: Trial, needs: Needs, aim: Aim) -> int:
+def _needs_few_keys(trial: Trial, needs: Needs) -> bool:
+    """Many keys spread a load evenly, but hide stale reads and the conflicts that a mutant or a nemesis is run for."""
+    return needs.stale or trial.mutant is not None or trial.nemesis is not None
+
+
+def _keys(trial: Trial, least: int, aim: Aim) -> int:
     at_risk = aim.lost_writes and bool(trial.faults or _is_endless(trial)) and not trial.workload.preload
     overwrites = at_risk and kind_of(trial.workload, subject_of(trial.protocol).family).name == REGISTER
-    return max(needs.keys, RARELY_OVERWRITTEN) if overwrites else needs.keys
+    return max(least, RARELY_OVERWRITTEN) if overwrites else least
 
 
 def _least_s(trials: Sequence[Trial], live: bool) -> float:

@@ -2,22 +2,54 @@
 
 from __future__ import annotations
 
-from typing import NamedTuple
+import math
+from collections.abc import Sequence
+from typing import Any, NamedTuple
+
+import msgspec
 
 from protocols.family import Family
 
-from ..subject import subject_of
+from ..network.spec import highest_loss
+from ..runtime.conventions import is_users
+from ..subject import Subject, subject_of
 from ..trial import Trial
-from ..trial.durations import durations, round_trip_s
+from ..trial.durations import Duration, durations, round_trip_s
 from ..trial.mutation import brought
 from ..trial.params import build_configs
 from ..trial.timing import work_s
+from ..units import nanoseconds
+from ..workload.choosing import busiest_share
+from ..workload.kind import Kind
+from ..workload.loads import kind_of
 from ..workload.spec import Workload
 
-MODEST_RATE = 100.0
-"""Requests per second that a real server or a user's code is taken to sustain."""
-OWN_RATE = 2000.0
-"""Requests per second that our protocols sustain without latency, also on actors."""
+TIMEOUTS = 2
+"""Timeouts in a row that a failover may take: a vote splits, or a lease runs out after an election."""
+ELECTION_TRIPS = 5
+"""Round trips of a failover: a pre-vote, the vote, the first commit, a redirect and the request itself."""
+RETENTION_S = 120.0
+"""A timeout that is longer than this by default says how long something is stored, and no failover waits for it."""
+UNKNOWN_FAILOVER_S = 1.0
+"""The least failover of a user's code that declares none, because its timers need not be parameters."""
+
+OWN_RATE, MODEST_RATE = 2000.0, 100.0
+"""Requests per second without latency: of our protocols, also on actors, and of a real server or a user's code."""
+OWN_OPEN, MOST_OPEN = 2000, 300
+"""Requests that may pile up during one failover, likewise. Thousands of connections swamp a real server."""
+UTILIZATION = 0.5
+"""The share of the time for which a key, a worker or a link may be busy. The rest works off a fault's backlog."""
+RESEND_S = 0.2
+"""The delay that a lost message causes: the least timeout of TCP, and about that of our protocols."""
+DELIVERIES, CHEAP_RATE = 10_000, 50.0
+"""Requests per second times servers. Below the second rate, a large cluster's idle time costs more than requests."""
+COPIED_BYTES = 20_000_000
+"""Bytes of values per second, over all servers."""
+HEADER_BYTES = 200
+"""Bytes that a request puts on a link beside its value."""
+
+MANY_KEYS = 4096
+"""With so many keys, chance moves the share of a server by less than one percentage point."""
 
 
 class Needs(NamedTuple):
@@ -28,6 +60,7 @@ class Needs(NamedTuple):
         operation_s: how long one request takes without faults or contention.
         rate: the highest requests per second that it should sustain, also while a tolerated fault lasts.
         keys: how many it takes to spread the load as a real one is spread.
+        stale: whether its reads may be stale by design. Only a load on few keys shows that.
         detects: whether its job is to detect failures, so that time and not requests makes its result.
     """
 
@@ -35,7 +68,23 @@ class Needs(NamedTuple):
     operation_s: float
     rate: float
     keys: int
+    stale: bool
     detects: bool
+
+
+class _Cell(NamedTuple):
+    """A trial with what its parameters mean."""
+
+    trial: Trial
+    subject: Subject
+    kind: Kind
+    server: Any
+    client: Any
+    durations: Sequence[Duration]
+
+    @property
+    def is_ours(self) -> bool:
+        return not (self.subject.real or self.subject.takes_bin or is_users(self.subject.family))
 
 
 def needs_of(trial: Trial) -> Needs:
@@ -49,17 +98,18 @@ def needs_of(trial: Trial) -> Needs:
     subject = subject_of(trial.protocol, trial.mutant)
     family = subject.family
     params = {**brought(trial.protocol, trial.mutant, trial.params), **trial.params}
-    server = build_configs(family, params, trial.nodes)[0]
-    found = durations(trial, family, params)
-    if subject.system is not None:
-        failover_s = subject.system.failover_s(server)
-    else:
-        failover_s = 2 * max((each.seconds for each in found if each.server and each.meaning == "expiry"), default=0.0)
+    server, client = build_configs(family, params, trial.nodes)
+    # Which defaults count as work depends on the duration, so it is the same for every trial here.
+    found = durations(msgspec.structs.replace(trial, duration=nanoseconds(1.0)), family, params)
+    cell = _Cell(trial, subject, kind_of(trial.workload, family), server, client, found)
+    failover_s, trip_s = _failover_s(cell), round_trip_s(trial)
+    blocked_s = subject.system.blocked_s(server, cell.kind.name) if subject.system else 0.0
     return Needs(
-        failover_s=failover_s,
-        operation_s=work_s(found) + 2 * round_trip_s(trial),
-        rate=MODEST_RATE if subject.real or subject.takes_bin else OWN_RATE,
-        keys=Workload().keys,
+        failover_s=failover_s + ELECTION_TRIPS * trip_s * bool(failover_s) + blocked_s,
+        operation_s=work_s(found) + max(2.0, cell.kind.turn_trips) * trip_s,
+        rate=min(_cheap_rate(cell, failover_s), _unsaturated_rate(cell, trip_s)),
+        keys=MANY_KEYS if family.partitioned(server, trial.nodes) else Workload().keys,
+        stale=_is_stale(cell),
         detects=detects(family),
     )
 
@@ -67,3 +117,68 @@ def needs_of(trial: Trial) -> Needs:
 def detects(family: Family) -> bool:
     """Whether its job is to detect failures."""
     return family.opinions is not None and not family.opinions.incidental
+
+
+def modest_rate(failover_s: float) -> float:
+    """Requests per second for a real server or a user's code whose failover takes so long."""
+    return min(MODEST_RATE, float(math.ceil(MOST_OPEN / max(failover_s, 1.0))))
+
+
+def _failover_s(cell: _Cell) -> float:
+    """The time without round trips. Clients that were told to wait longer than by default notice its end later."""
+    family, nodes = cell.subject.family, cell.trial.nodes
+    if cell.subject.system is not None:
+        servers_s = cell.subject.system.failover_s(cell.server)
+        if cell.kind.name == "lock":  # a lock whose release was lost is free only once it has expired
+            servers_s += max((each.seconds for each in cell.durations if each.name == "lock_ttl_s"), default=0.0)
+    elif family.failover_s is not None:
+        servers_s = family.failover_s(cell.server, cell.client, nodes)
+    else:
+        servers_s = _from_parameters_s(cell)
+    if not servers_s and family.opinions is not None and detects(family):
+        servers_s = family.opinions.settles(cell.server, nodes)
+    waits = [each for each in cell.durations if not each.server and each.meaning in ("interval", "answer", "retries")]
+    return servers_s + max((each.seconds for each in waits if each.counted), default=0.0)
+
+
+def _from_parameters_s(cell: _Cell) -> float:
+    """The failover of a protocol that declares none: its longest timeout runs out, and then its longest interval."""
+    found = [each for each in cell.durations if each.counted or each.seconds <= RETENTION_S]
+    timeouts = [each.seconds for each in found if each.meaning in ("expiry", "session")]
+    # The default intervals of our protocols are within the recovery that follows every failover.
+    intervals = [each for each in found if each.server and each.meaning == "interval"]
+    interval_s = max((each.seconds for each in intervals if each.counted or not cell.is_ours), default=0.0)
+    failover_s = TIMEOUTS * max(timeouts, default=0.0) + interval_s
+    return failover_s if cell.is_ours else max(failover_s, UNKNOWN_FAILOVER_S)
+
+
+def _cheap_rate(cell: _Cell, failover_s: float) -> float:
+    """The rate at which neither the processors nor the backlog of a failover limit the trial."""
+    nodes = cell.trial.nodes
+    return min(
+        min(OWN_RATE, OWN_OPEN / max(failover_s, 1.0)) if cell.is_ours else modest_rate(failover_s),
+        max(CHEAP_RATE, DELIVERIES / nodes),
+        COPIED_BYTES / (cell.trial.workload.value_bytes * nodes),
+    )
+
+
+def _unsaturated_rate(cell: _Cell, trip_s: float) -> float:
+    """The rate at which nothing that serves one request at a time is busy for more than :data:`UTILIZATION`."""
+    trial, family = cell.trial, cell.subject.family
+    load, network = trial.workload, trial.network
+    turn_trips = cell.kind.turn_trips if family.turn_trips is None else family.turn_trips
+    busy_s = work_s(cell.durations)
+    if turn_trips:  # the work is then a part of the turn, and different keys do not wait for each other
+        if "keys" in trial.derived_values:  # it may have been given the many keys of another cell
+            load = msgspec.structs.replace(load, keys=Workload().keys)
+        busy_s = busiest_share(load) * (busy_s + turn_trips * (trip_s + 2 * highest_loss(network) * RESEND_S))
+    if network.bandwidth:
+        busy_s = max(busy_s, trial.nodes * (load.value_bytes + HEADER_BYTES) / network.bandwidth)
+    return UTILIZATION / busy_s if busy_s else math.inf
+
+
+def _is_stale(cell: _Cell) -> bool:
+    family, setting = cell.subject.family, (cell.server, cell.client, cell.trial.nodes)
+    if family.reads is None or family.allows is None or family.reads(*setting) != "any":
+        return False
+    return "stale_reads" in family.allows(*setting, cell.kind.name)

@@ -36,7 +36,7 @@ NAMES: tuple[tuple[Meaning, str], ...] = (
     ("expiry", r"vote|idle|lock|abandoned|failover|recovery|replica_lag_time_max|dead_after"),
     ("interval", r".*(retry|backoff|again|poll|period|interval|heartbeat|renew|every|entropy|delay|quiet|grace).*"),
     ("interval", r"ping|extend|settle|stable|takeover|rejoin|report|cancel|worry|eta|alpha|floor|cap|act|lag"),
-    ("interval", r"stability|retransmit|speculate|flush|join_at|pause|first_gap|max_offset|grain|scan"),
+    ("interval", r"stability|retransmit|speculate|(hint_)?flush|join_at|pause|first_gap|max_offset|grain|scan"),
 )
 """Patterns of names, without their ``_s``; the first that matches counts.
 

@@ -5,11 +5,12 @@ from __future__ import annotations
 from bisect import bisect_right
 from collections.abc import Callable
 from itertools import accumulate
+from math import log
 from random import Random
 
 from ..errors import UsageError
 from ..history.history import WRITE
-from .spec import Workload
+from .spec import SKEWED, Workload
 from .ycsb_keys import ycsb_chooser
 
 HOT_KEYS, HOT_SHARE = 0.2, 0.8
@@ -50,6 +51,22 @@ def zipf_bounds(keys: int, skew: float) -> list[float]:
     sums = list(accumulate((rank + 1) ** -skew for rank in range(keys)))
     total = sums[-1]
     return [partial / total for partial in sums]
+
+
+def busiest_share(workload: Workload) -> float:
+    """About the share of the requests that go to the most popular key.
+
+    >>> busiest_share(Workload(keys=10)), busiest_share(Workload(keys=10, distribution="hotspot"))
+    (0.1, 0.4)
+    """
+    keys, skew = workload.keys, workload.skew
+    if workload.distribution in SKEWED:
+        # The integral is a little below the sum over all ranks, and takes no time for millions of keys.
+        total = log(keys + 1) if skew == 1 else ((keys + 1) ** (1 - skew) - 1) / (1 - skew)
+        return min(1.0, 1 / float(total))
+    if workload.distribution == "hotspot":
+        return max(1 / keys, HOT_SHARE / max(1, round(keys * HOT_KEYS)))
+    return max(1 / keys, workload.conflict_share or 0.0)
 
 
 def conflict_chooser(workload: Workload, share: float, rng: Random) -> Callable[[int], int]:

@@ -66,6 +66,7 @@ class Kind:
             writes of the liveness phase.
         settles: whether its harm shows only once nothing is in progress, so that a run has to rest at its end.
         keyed: whether its requests name keys, so that their number and distribution matter.
+        turn_trips: round trips for which a request makes others on its key wait or abort, unless a protocol says.
         preloads: the function with which ``--preload`` writes a fresh number to a key; empty if there is none.
         everywhere: whether every client does every final read, so that they reach every replica that has a client.
             The history then marks them with the argument ``("final", round)``.
@@ -83,6 +84,7 @@ class Kind:
     overwrites: ClassVar[bool] = False
     settles: ClassVar[bool] = False
     keyed: ClassVar[bool] = True
+    turn_trips: ClassVar[float] = 0.0
     preloads: ClassVar[str] = ""
     everywhere: ClassVar[bool] = False
     ranked_by: ClassVar[tuple[str, ...]] = ()

@@ -66,6 +66,7 @@ class Transactions(Kind):
     names: ClassVar[Mapping[str, str]] = {"balances": "read", "books": "read"}
     needs: ClassVar[Mapping[str, str]] = {"balances": "transfer"}  # a shop has no accounts of a bank
     harms = ("lost_writes", "duplicated_effects", "stale_reads", "partial_reads")
+    turn_trips = 8.0  # two or three keys, for three round trips each
 
     def draw(self, function: str, draws: Draws) -> tuple[int | None, Any]:
         """One to four steps; a transfer between two accounts; all accounts; an order of a few pieces, or new ones."""

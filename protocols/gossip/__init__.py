@@ -56,6 +56,7 @@ family = Family(
         "operation_timeout_s": (0.3,),
     },
     audits=audits,
+    failover_s=lambda server, client, n: server.spreads(n),
 )
 
 __all__ = ["Client", "ClientConfig", "GossipConfig", "Server", "View", "family"]

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from math import log, log2
 from typing import Literal
 
 import msgspec
@@ -55,6 +56,14 @@ class GossipConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
             raise ValueError(f"certificate_s {self.certificate_s:g} is out of range: 0 to 1e9 seconds")
         if self.rumors == "off" and self.anti_entropy == "off":
             raise ValueError("rumors and anti_entropy are both off: nothing would ever spread")
+
+    def spreads(self, nodes: int) -> float:
+        """Seconds in which an update should reach all replicas: log2(n) + ln(n) rounds, as the paper has it for push.
+
+        A rumor may die out, or miss a replica that was down, so the rounds of anti-entropy count unless it is off.
+        """
+        round_s = self.period_s if self.anti_entropy == "off" else self.anti_entropy_s
+        return (log2(nodes) + log(nodes)) * round_s
 
     @property
     def period(self) -> int:

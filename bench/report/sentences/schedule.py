@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Sequence
 
@@ -11,19 +10,15 @@ from ...faults.load import Rates
 from ...faults.notation import format_fault
 from ...faults.spec import Ramp
 from ...metrics.longest_outage import had_fault
-from ...subject import subject_of
+from ...spec.needs import needs_of
 from ...trial import Result
-from ...trial.durations import durations
 from ...units import exact_duration, plural, seconds
 from ..tables.model import seconds_text
 from ..tables.stages import rate_text
-from .setup import family_of
 from .tour import is_tour, nemesis_remarks, tour_remarks
 
 LATE = 50_000_000
 """A fault that begins so many ns late has moved by about the time in which protocols suspect a server."""
-FAILOVER_TIMEOUT = re.compile(r"((election|view|failover|broker_session)_)?timeout_s|lease_s|term_s")
-"""The parameters of a server that have to run out before another server takes over."""
 
 
 def remarks(results: Sequence[Result]) -> list[str]:
@@ -73,27 +68,21 @@ def _late_faults(results: Sequence[Result]) -> Iterable[str]:
 
 
 def _too_short(results: Iterable[Result]) -> Iterable[str]:
-    """One sentence is enough, because the remedy is the same for all trials."""
-    for result in results:
+    """One sentence is enough, because the remedy is the same for all trials. A derived duration is long enough."""
+    for result in (each for each in results if "duration" not in each.spec.derived_values):
         starts = [seconds(each.start) for each in result.faults if seconds(each.start) < result.duration_s]
         if not result.unavailable_censored or result.overloaded or not starts or result.spec.nemesis is not None:
             continue
-        left_s, timeouts = result.duration_s - max(starts), _failover_timeouts(result)
-        ended = f"The load ended {seconds_text(left_s)} after the last fault began"
-        if longer := [(length_s, name) for name, length_s in timeouts.items() if length_s >= left_s]:
-            length_s, name = max(longer)
-            yield f"{ended}, but {name} is up to {seconds_text(length_s)}: use a longer --duration to see a recovery."
-            return
-        if not timeouts and not subject_of(result.protocol).simulated:  # a server's defaults are not known here
-            yield f"{ended}. If the system's own timeouts are longer, use a longer --duration to see a recovery."
+        left_s, failover_s = result.duration_s - max(starts), _failover_s(result)
+        if failover_s >= left_s:
+            ended = f"The load ended {seconds_text(left_s)} after the last fault began"
+            takes = f"a failover may take {seconds_text(failover_s)}"
+            yield f"{ended}, but {takes}: leave out --duration to see a recovery."
             return
 
 
-def _failover_timeouts(result: Result) -> dict[str, float]:
-    if (family := family_of(result.spec)) is None:
-        return {}
+def _failover_s(result: Result) -> float:
     try:
-        found = durations(result.spec, family, result.spec.params)
-    except UsageError:  # the stored parameters are those of another version of the protocol
-        return {}
-    return {each.name: each.seconds for each in found if each.server and FAILOVER_TIMEOUT.fullmatch(each.name)}
+        return needs_of(result.spec).failover_s
+    except UsageError:  # the protocol is not installed, or the stored parameters are those of another version
+        return 0.0

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import replace
-from math import ceil, inf
+from math import inf
 
 from protocols.family import Family
 
@@ -15,12 +15,11 @@ from ...trial.params import build_configs, read_params
 from ...trial.spec import check_nodes
 from ...units import NS_PER, exact_duration
 from ...workload.loads import REGISTER
+from ..needs import modest_rate
 from ..trial_options import TrialOptions
 
-RATE, OTHER_RATE = 100.0, 50.0
-"""Requests per second: of registers, and of other kinds of workload."""
-MOST_OPEN = 300
-"""Requests that may pile up during one failover. Each can hold a connection, and thousands of those swamp a server."""
+OTHER_RATE = 50.0
+"""Requests per second of other kinds of workload than registers."""
 CLIENTS = 96
 """Of so many, some still ask a leader that has been deposed."""
 KEYS, SKEW = 5000, 1.0
@@ -73,7 +72,7 @@ def _of_registers(options: TrialOptions, family: Family) -> bool:
 def _load(options: TrialOptions, family: Family, patience_s: float) -> TrialOptions:
     """The tour's load, without what the user's options would contradict."""
     registers = _of_registers(options, family)
-    rate = min(RATE, float(ceil(MOST_OPEN / max(patience_s, 1)))) if registers else OTHER_RATE
+    rate = modest_rate(patience_s) if registers else OTHER_RATE
     load = TrialOptions(rate=None if options.threads is not None else rate)
     if not registers:
         return load

@@ -47,7 +47,7 @@ DECLARED: Declared[CassandraSettings, CassandraCluster] = Declared(
     durable=promises.durable,
     blocked_s=lambda settings, kind: RECONNECT_S,
     settles=settles,
-    background=("clock_skew_s", "max_hint_window_s", "commitlog_sync_period_s"),
+    background=("clock_skew_s", "max_hint_window_s", "commitlog_sync_period_s", "commitlog_sync_group_window_s"),
     values="bytes",
     capabilities=Capabilities(
         member_links=True, client_links=True, packet_links=True, private_network=True, power_loss=True

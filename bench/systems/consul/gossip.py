@@ -18,7 +18,7 @@ from protocols.parameters import Count, Within
 from protocols.requests.membership import IsUp
 
 from ..declared import Asked, Capabilities, Cluster, Declared, Member, Options, Role, Router, Settings
-from ..serf.system import LONGEST, PUSH_PULL_S, REJOIN_S, Belief, belief
+from ..serf.system import LONGEST, PUSH_PULL_S, REJOIN_S, Belief, belief, detects_s
 from . import system as consul
 from .program import ASK_S, CONSUL, ERRORS, UNANSWERED, Http, connect, told
 from .servers import SERVER, connections, duration, formed, joining, leader
@@ -184,4 +184,5 @@ DECLARED: Declared[GossipSettings, GossipCluster] = Declared(
     leader=leader,
     rejoin=GossipCluster.rejoined,
     disconnect=GossipCluster.close_logs,
+    failover_s=lambda settings: detects_s(settings.probe_interval_s, settings.suspicion_mult),
 )

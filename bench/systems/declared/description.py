@@ -247,6 +247,8 @@ class Description(ABC, Generic[S]):
         blocked_s: For some settings and a kind of workload, the time for which a fault can block clients after any
             failover, as the lock of a dead holder does. The default time for liveness covers it.
         settles: For a system that serves ``membership``: the seconds until so many members agree on who is up.
+        partitioned: For some settings and a number of members, whether they divide the keys among them. The default
+            load then has thousands of keys.
         capabilities: What it can be given.
         background: The settings in seconds that ``failover_s`` covers, or that no client waits for. The time for
             liveness is derived from the others by their names (:mod:`bench.trial.durations`).
@@ -271,6 +273,7 @@ class Description(ABC, Generic[S]):
     failover_s: Callable[[S], float] = lambda settings: 0.0
     blocked_s: Callable[[S, str], float] = lambda settings, kind: 0.0
     settles: Callable[[S, int], float] | None = None
+    partitioned: Callable[[S, int], bool] = lambda settings, nodes: False
     capabilities: Capabilities = Capabilities()
     background: tuple[str, ...] = ()
     values: Literal["bytes", "numbers", "unknown"] = "unknown"

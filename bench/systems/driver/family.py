@@ -37,6 +37,7 @@ def family_of(system: Description[Any]) -> Family:
         kinds=kinds,
         kind=system.kind,
         background=system.background,
+        partitioned=system.partitioned,
         values=system.values,
         independent_servers=system.capabilities.independent_members,
         opinions=system.settles and Opinions(lambda view: (), system.settles, incidental="membership" not in kinds),

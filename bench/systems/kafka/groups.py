@@ -319,4 +319,5 @@ DECLARED: Declared[GroupsSettings, GroupsCluster] = Declared(
     client=_client,
     actions={"hang": _action(HUNG), "slow": _action(SLOW)},
     audit=GroupsCluster.check_groups,
+    blocked_s=lambda settings, kind: settings.session_timeout_s + max(HEARTBEAT_S.values()),  # until a rebalance
 )

@@ -74,6 +74,13 @@ def forms_s(settings: PekkoSettings) -> float:
     return GOSSIP_ROUNDS * max(settings.gossip_interval_s, JOIN_RETRY_S) + 2 * settings.heartbeat_interval_s
 
 
+def detects_s(settings: PekkoSettings) -> float:
+    """Seconds within which every member should know of one crash, if heartbeats came regularly before it."""
+    gap_s, pause_s = settings.heartbeat_interval_s, settings.acceptable_heartbeat_pause_s
+    timeout_s = timeout_akka(settings.threshold, gap_s, gap_s / 4, pause_s, settings.min_std_deviation_s)
+    return timeout_s + settings.unreachable_nodes_reaper_interval_s + 2 * settings.gossip_interval_s
+
+
 def settles(settings: PekkoSettings, nodes: int) -> float:
     """Seconds after which every member knows who is up.
 

@@ -15,7 +15,7 @@ from ..clients.connection import Reconnecting
 from ..declared import Asked, Capabilities, Declared, Errors, Member, Refused, Role, Router
 from .cluster import NODE, PekkoCluster
 from .program import PEKKO, Lines, connect, uri
-from .settings import PekkoSettings, options, settles
+from .settings import PekkoSettings, detects_s, options, settles
 
 
 class PekkoClient:
@@ -73,4 +73,5 @@ APACHE_PEKKO: Declared[PekkoSettings, PekkoCluster] = Declared(
     client=_client,
     rejoin=PekkoCluster.rejoin,
     disconnect=PekkoCluster.stop_following,
+    failover_s=detects_s,
 )

@@ -331,4 +331,5 @@ DECLARED: Declared[ClusterSettings, Sharded] = Declared(
     leader=Sharded.master,
     actions={"move-slots": Sharded.move_slots},
     disconnect=Sharded.disconnect,
+    partitioned=lambda settings, nodes: not settings.one_shard,
 )

@@ -70,6 +70,11 @@ def settles(settings: SerfSettings, nodes: int) -> float:
     return PROBE_S[profile] * (nodes + suspicion) + settings.reconnect_interval_s + PUSH_PULL_S[profile]
 
 
+def detects_s(probe_s: float, suspicion_mult: float) -> float:
+    """Seconds within which up to 100 agents should know of one crash: probes, a confirmed suspicion and its gossip."""
+    return probe_s * (6 + 2 * suspicion_mult)
+
+
 def belief(who: str, line: str) -> Belief | None:
     """The change of opinion that an agent has just logged, if that line is one."""
     changed = BELIEF.search(line)
@@ -190,4 +195,5 @@ DECLARED: Declared[SerfSettings, SerfCluster] = Declared(
     client=_client,
     rejoin=SerfCluster.rejoined,
     disconnect=SerfCluster.close_logs,
+    failover_s=lambda settings: detects_s(PROBE_S[settings.profile], SUSPICION[settings.profile]),
 )

@@ -188,4 +188,5 @@ DECLARED: Declared[SyncObjSettings, SyncObjCluster] = Declared(
     client=_client,
     leader=_leader,
     disconnect=_disconnect,
+    failover_s=lambda settings: 2 * settings.election_timeout_s,
 )

@@ -29,6 +29,7 @@ family = Family(
     variants=({"tries": 6}, {"think_s": 0.005, "tries": 3}, {"if_match": False, "think_s": 0.005}),
     knobs=KNOBS | {"think_s": (0.0, 0.02)},
     audits=audits,
+    turn_trips=4.0,  # a read and a conditional write, which a conflict repeats
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "family"]

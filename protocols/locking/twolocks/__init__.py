@@ -30,6 +30,7 @@ family = replace(
     # Two locks take twice as long to get, so the margin leaves more of the short time to live.
     knobs={**setnx.STORE_KNOBS, "drift_factor": (0.2,), "work_s": (0.005,)},
     audits=audits,
+    turn_trips=12.0,  # a request holds two locks
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "family"]

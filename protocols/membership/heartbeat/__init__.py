@@ -46,6 +46,7 @@ family = Family(
         {"style": "pull", "detector": "phi-akka", "threshold": 3.0, "window": 10},
     ),
     knobs={"window": (2, 3), "signed": (True,), "cap_s": (0.15,), "grace_s": (0.05,), "pause_s": (0.1,)},
+    failover_s=lambda server, client, n: server.longest() + server.period_s + server.poll_s,
 )
 
 __all__ = ["Client", "ClientConfig", "DetectorConfig", "Server", "View", "family"]

@@ -52,6 +52,7 @@ family = Family(
         "indirect_checks": (1,),
     },
     audits=audits,
+    failover_s=lambda server, client, n: server.detects(n),
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "SwimConfig", "View", "family"]

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from math import log2
 from typing import Literal
 
 import msgspec
@@ -124,6 +125,15 @@ class SwimConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
     def probe_timeout(self) -> int:
         """In ns."""
         return round(self.probe_timeout_s * SECOND)
+
+    def detects(self, nodes: int) -> float:
+        """Seconds within which everybody should know of one crash.
+
+        Some member probes the dead one within four periods (in 98% of all cases), confirmations shorten the suspicion
+        to its minimum, and the news doubles its reach in each period.
+        """
+        periods = 4 + log2(max(nodes, 2))
+        return periods * self.probe_interval_s + suspicion_min(self.suspicion_mult, nodes, self.probe_interval_s)
 
     def settles(self, nodes: int) -> float:
         """Seconds after the last fault within which everybody is to know who is up.

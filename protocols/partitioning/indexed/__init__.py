@@ -74,6 +74,8 @@ family = Family(
     audits=audits,
     stops_without_disk=True,
     all_to_all=True,
+    partitioned=lambda config, nodes: True,
+    turn_trips=2.0,  # the writes of a record update its index one after the other
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "TableConfig", "View", "family"]

@@ -43,6 +43,7 @@ family = Family(
     all_to_all=True,
     ready=SETTLED,
     stated=stated,
+    partitioned=lambda config, nodes: True,
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

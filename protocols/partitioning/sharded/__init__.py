@@ -53,6 +53,7 @@ family = Family(
     audits=audits,
     stops_without_disk=True,
     all_to_all=True,
+    partitioned=lambda config, nodes: True,
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "family"]

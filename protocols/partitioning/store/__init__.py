@@ -52,6 +52,7 @@ family = Family(
     audits=audits,
     stops_without_disk=True,
     all_to_all=True,
+    partitioned=lambda config, nodes: True,
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "StoreConfig", "View", "family"]

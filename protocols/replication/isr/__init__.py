@@ -93,6 +93,14 @@ _QUICK = {
     "broker_session_timeout_s": 0.2,
 }
 
+
+def failover_s(server: ServerConfig, client: ClientConfig, nodes: int) -> float:
+    """Controllers elect, a session expires and a client gives up on the old leader; or a follower leaves the ISR."""
+    times = server.effective
+    fenced_s = 2 * times["election_timeout_s"][1] + times["broker_session_timeout_s"]
+    return float(max(fenced_s + client.effective["request_timeout_s"], 1.5 * times["replica_lag_time_max_s"]))
+
+
 family = Family(
     name="isr",
     summary="Kafka's replication: followers fetch, and a record is committed once all in-sync replicas have it",
@@ -138,6 +146,7 @@ family = Family(
         "operation_timeout_s": (0.4, 1.0),
     },
     all_to_all=True,
+    failover_s=failover_s,
 )
 
 __all__ = ["PRESETS", "Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

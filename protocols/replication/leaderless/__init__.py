@@ -121,6 +121,11 @@ family = Family(
     stated=stated,
     replicas_of=replicas_of,
     measures=lambda config: ("waits", "refusals") if config.phi_threshold else ("waits",),
+    failover_s=lambda server, client, n: 2 * max(server.request_timeout_s, server.read_timeout_s),
+    # Conflicts between replicas show only on few keys, so it gets many only if the ring is what was asked about.
+    partitioned=lambda config, n: (
+        config.replicas < n and (config.replicas == 1 or config.vnodes != type(config)().vnodes)
+    ),
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

@@ -81,6 +81,7 @@ family = Family(
     audits=audits,
     measures=lambda config: ("work", "streams"),
     stated=stated,
+    partitioned=lambda config, nodes: True,
 )
 
 __all__ = ["Client", "Server", "ServerConfig", "View", "family"]

@@ -40,6 +40,7 @@ family = Family(
         "operation_timeout_s": (0.3,),
     },
     all_to_all=True,
+    turn_trips=16.0,  # a conflict shows only at the commit, and the whole transaction is then repeated
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

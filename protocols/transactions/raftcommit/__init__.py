@@ -41,6 +41,7 @@ family = Family(
     all_to_all=True,
     ready=SETTLED,
     stated=stated,
+    turn_trips=40.0,  # every step goes through a log, and a conflict repeats them all
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

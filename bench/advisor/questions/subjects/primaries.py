@@ -83,13 +83,7 @@ def settings(params: Params, replicas: int) -> Settings:
 
 def failover_s(params: Params) -> float:
     """The longest time from the moment a primary falls silent until its successor serves, without round trips."""
-    found = settings(params, MOST_REPLICAS)
-    elected = found.failover_timeout * (1 + found.failover_jitter)
-    serves = elected + found.operator_delay + found.silent_delay + found.promote_delay
-    if found.sync_replicas:  # MongoDB's secondaries first wait for the silent primary, and then report by heartbeat
-        fetch = found.fetch_timeout + found.fetch_retry * (found.fetch_timeout <= elected)
-        serves = max(serves, fetch) + found.heartbeat * bool(found.report_timeout)
-    return serves / 1e9
+    return settings(params, MOST_REPLICAS).takeover / 1e9
 
 
 def packed(params: Params) -> str:

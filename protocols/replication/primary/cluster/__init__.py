@@ -4,6 +4,7 @@ It is a package of its own so that importing :class:`..member.Member` loads none
 """
 
 from ....family import Family, Glance
+from ....node import SECOND
 from . import promises
 from .audits import audits
 from .client import Client
@@ -22,6 +23,12 @@ def glance(view: View) -> Glance:
     tail = tuple((index, log.at(index).epoch) for index in range(max(log.base, log.last - 8) + 1, log.last + 1))
     facts = (("synchronous", ", ".join(view.record.standbys) or "none"),) if view.record else ()
     return Glance(view.role, str(view.term), tail, view.commit if view.role == "primary" else view.store.applied, facts)
+
+
+def failover_s(server: ServerConfig, client: ClientConfig, nodes: int) -> float:
+    """A takeover whose first election fails, or else the wait for a silent replica, or for a stray primary to yield."""
+    found = derive(server, nodes)
+    return max(found.takeover + 2 * found.round, found.sync_timeout, found.demote_delay) / SECOND
 
 
 family = Family(
@@ -58,6 +65,7 @@ family = Family(
     knobs=KNOBS,
     audits=audits,
     all_to_all=True,
+    failover_s=failover_s,
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "Settings", "View", "derive", "family"]

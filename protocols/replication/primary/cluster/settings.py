@@ -95,6 +95,16 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     min_replicas: int
     min_replicas_lag: int
 
+    @property
+    def takeover(self) -> int:
+        """The longest time from the moment a primary falls silent until its successor serves, without round trips."""
+        elected = round(self.failover_timeout * (1 + self.failover_jitter))
+        serves = elected + self.operator_delay + self.silent_delay + self.promote_delay
+        if self.sync_replicas:  # MongoDB's secondaries first wait for the silent primary, and then report by heartbeat
+            fetch = self.fetch_timeout + self.fetch_retry * (self.fetch_timeout <= elected)
+            serves = max(serves, fetch) + self.heartbeat * bool(self.report_timeout)
+        return serves
+
 
 def ns(seconds: float) -> int:
     """Seconds in the unit of timers."""
