@@ -29,7 +29,7 @@ PER_TRIAL = "per-trial"
 Seed = Annotated[int, Within(0, 2**63)] | Literal["per-trial"]
 """Selects what a deployment draws at random once and all nodes must agree on, such as the tokens of a ring.
 
-The harness replaces ``per-trial`` by the trial's seed. That is the default in a sweep or a study without a script."""
+The harness replaces ``per-trial`` by the trial's seed. Make that the default, or all trials repeat one draw."""
 Homes = Annotated[tuple[str, ...], "homes"]
 """The home server of each client; see :func:`home_of`. On a network with regions, the harness fills it in."""
 

@@ -32,7 +32,7 @@ class RetrierConfig(Parameters, frozen=True, kw_only=True, forbid_unknown_fields
         operation_timeout_s: seconds after which the client gives up on an operation; its outcome is then unknown.
     """
 
-    retry_s: Seconds = 0.1
+    retry_s: Seconds = 0.2
     retry_cap_s: Seconds = 1.0
     operation_timeout_s: Seconds = 5.0
 

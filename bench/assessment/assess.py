@@ -258,8 +258,7 @@ def _without_repaired_reads(record: RunRecord, requests: Requests) -> RunRecord:
 
 def _warnings(trial: Trial, record: RunRecord, family: Family) -> tuple[str, ...]:
     shed = [in_flight(trial, family).warning] if record.shed else []
-    fifo = trial.network.fifo and not (trial.network.reliable or record.server_links)
-    return (*record.warnings, *shed, *delay_warnings(record.link_delays, fifo=fifo))
+    return (*record.warnings, *shed, *delay_warnings(record.link_delays))
 
 
 def _steady_since_s(history: History, until: int) -> float | None:

@@ -12,16 +12,15 @@ from ..execution.preloads import announcement
 from ..explanation import check_explainable
 from ..metrics.longest_outage import outages_text
 from ..report.sentences import sharing
-from ..report.sentences.differences import unequal_timers
 from ..report.sentences.log_coverage import run_notes
-from ..report.sentences.reservations import misplaced_zones, resending
+from ..report.sentences.reservations import misplaced_zones
 from ..report.sentences.schedule import remarks
 from ..report.sentences.setup import differing_loads, placements
 from ..results.single_runs import check_runs, keep
 from ..results.table import Cell, Column, Table
 from ..run import run_trial
 from ..single.summary import closing_line, console, duration, number
-from ..spec.alike import SAME_CLIENTS
+from ..spec.common_load import SAME_CLIENTS
 from ..spec.experiment import Experiment
 from ..spec.input_notes import input_notes
 from ..spec.resolving import trials_of
@@ -81,7 +80,7 @@ def run_beside(
     said = (*placements(wanted), *input_notes(given), *run_notes(wanted[0]), *differing_loads(wanted))
     said += tuple(sharing.cautions([(title_of(result.spec), [result]) for result in results]))
     said += tuple(f"{trial.protocol}: {each}" for trial in wanted for each in misplaced_zones(trial))
-    for sentence in (*resending(results), *unequal_timers(wanted), *said, *remarks(results)):
+    for sentence in (*said, *remarks(results)):
         out.print(sentence, markup=False, soft_wrap=True)
     if any(result.latency_s.p99 is None for result in results):
         out.print("A dash stands for a percentile that too many failed requests leave unknown.")

@@ -96,13 +96,9 @@ def _summary(samples: Samples) -> LinkDelay:
     )
 
 
-def delay_warnings(delays: Mapping[str, LinkDelay], *, fifo: bool) -> Iterator[str]:
-    """A warning for each group whose delay was far from the stated one. ``fifo``: the links are those of ``--fifo``."""
-    reason = (
-        "with --fifo a slow message holds up those behind it; --reliable keeps both the order and the stated delay"
-        if fifo
-        else "messages that keep their order share their delays, so a short trial meets few independent ones"
-    )
+def delay_warnings(delays: Mapping[str, LinkDelay]) -> Iterator[str]:
+    """A warning for each group whose delay was far from the stated one."""
+    reason = "messages that keep their order share their delays, so a short trial meets few independent ones"
     for group, delay in delays.items():
         for name, (factor, needed) in FAR.items():
             pair = getattr(delay, f"{name}_s"), getattr(delay, f"stated_{name}_s")

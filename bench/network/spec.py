@@ -47,14 +47,15 @@ class Network(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=T
         latency: one-way delay of each message, drawn independently (a link is not a pipe of 1/latency).
         loss: probability that a message is lost; where a measured latency has a higher one, that counts.
         duplication: probability that a message arrives twice, the copy with a delay of its own.
-        fifo: whether a link keeps the order of sending. A slow message then holds up those behind it.
+        fifo: whether a link keeps the order of sending. Unlike a reliable one, it still loses messages.
         bandwidth: bytes per second, per link and direction, or 0 for unlimited.
         regions: where given, decides the latency between nodes instead of ``latency``.
         client_latency: between clients and servers, where it differs from ``latency``.
         by_message: (type of message, delay on top of the link's) for messages of these types (sim): what storing takes
             beside sending, where a model counts both as one.
         reliable: whether each link behaves as a TCP connection: it keeps the order, delays a lost message instead of
-            dropping it, and duplicates none. None means no, unless a sweep puts the protocol beside a real server.
+            dropping it, and duplicates none. None means no; ``make_trial`` and the commands set it under
+            random loss and beside a real server.
     """
 
     latency: Latency = Constant(0)
@@ -84,8 +85,18 @@ def loses_messages(network: Network) -> bool:
 
 def highest_loss(network: Network) -> float:
     """The loss of the link that has most, stated or measured."""
+    return max(network.loss, *map(loss_of, _latencies(network)))
+
+
+def logged_outages(network: Network) -> list[int]:
+    """The length of each outage in its timed logs, in ns."""
+    traces = [each.trace for each in _latencies(network) if isinstance(each, Empirical) and each.trace is not None]
+    return [end - begin for trace in traces for begin, end in trace.outages]
+
+
+def _latencies(network: Network) -> list[Latency]:
     latencies = [network.latency, network.client_latency, *(network.regions.logged() if network.regions else ())]
-    return max(network.loss, *(loss_of(each) for each in latencies if each is not None))
+    return [each for each in latencies if each is not None]
 
 
 def latency_between(network: Network, source: int, target: int, to_client: bool) -> Latency:

@@ -30,6 +30,32 @@ _VOID_CAUSES = {
     "the machine's disk was full": "full disk",
 }
 """Up to release 0.3.0, only the beginning of ``void_reason`` said why a trial was void."""
+_FORMER_DEFAULTS: dict[str, dict[str, Any]] = {
+    "abd": {"retry_s": 0.15},
+    "broadcast": {"operation_timeout_s": 1.0},
+    "causal": {"retry_s": 0.1, "operation_timeout_s": 1.0},
+    "chain": {"retry_s": 0.1},
+    "choreography": {"operation_timeout_s": 10.0},
+    "commit": {"operation_timeout_s": 2.0},
+    "crdt": {"retry_s": 0.1},
+    "groupreplication": {"retry_s": 0.1},
+    "leaderless": {"retry_s": 0.3, "token_seed": 0},
+    "lease": {"retry_s": 0.1},
+    "multileader": {"retry_s": 0.1},
+    "mvcc": {"retry_s": 0.1, "operation_timeout_s": 3.0},
+    "null": {"retry_s": 0.5},
+    "paxoscommit": {"operation_timeout_s": 2.0},
+    "percolator": {"ask_again_s": 0.1, "operation_timeout_s": 2.0},
+    "primary": {"retry_s": 0.1, "retry_cap_s": 0.4, "ship_delay_s": 0.0},
+    "ring": {"retry_s": 0.1, "token_seed": 0},
+    "saga": {"operation_timeout_s": 10.0},
+    "sequential": {"retry_s": 0.1, "operation_timeout_s": 1.0},
+    "sharded": {"retry_s": 0.1},
+    "splitbrain": {"retry_s": 0.1},
+    "tcc": {"operation_timeout_s": 10.0},
+    "threephase": {"operation_timeout_s": 2.0},
+}
+"""The defaults of each protocol's parameters up to release 0.6.0, where they differ from today's."""
 
 
 def read_result(file: Path) -> Result:
@@ -113,6 +139,8 @@ def _coarse_timeline(seconds: list[list[Any]]) -> dict[str, Any] | None:
 
 def _with_former_defaults(result: Result) -> Result:
     """Name the parameters whose default has changed since, so that a replay runs the stored trial."""
-    if result.metrics_version < 5 and result.protocol == "primary" and "ship_delay_s" not in result.spec.params:
-        return replace(result, spec=replace(result.spec, params={**result.spec.params, "ship_delay_s": 0.0}))
-    return result
+    if result.metrics_version >= 5 or not (former := _FORMER_DEFAULTS.get(result.protocol)):
+        return result
+    # A run derived a longer timeout where the default was too short.
+    had = {name: result.figures.get(f"derived.{name}", default) for name, default in former.items()}
+    return replace(result, spec=replace(result.spec, params={**had, **result.spec.params}))

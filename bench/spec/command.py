@@ -15,7 +15,7 @@ from ..faults.repeats import format_faults
 from ..faults.spec import Nemesis
 from ..network.latency import Constant
 from ..network.measured import file_of
-from ..network.placement import in_turn, region_runs
+from ..network.placement import in_turn, placed, region_runs
 from ..network.presets import NETWORKS
 from ..subject import subject_of
 from ..trial import Trial
@@ -29,6 +29,7 @@ from .building import programs
 from .building.network import MEASURED
 from .defaults import default_nodes
 from .deriving import Aim, derive
+from .links import with_default_links
 from .structures import Places
 from .trial_options import TrialOptions
 
@@ -153,12 +154,15 @@ def _network(trial: Trial, typed: TrialOptions) -> dict[str, Any]:
         values["trace_order"] = typed.trace_order
         if typed.loss is not None:  # also 0, or the measured one would count
             values["loss"] = network.loss
-    servers, clients = region_runs(network, trial.nodes, trial.workload.clients)
-    default = region_runs(in_turn(network), trial.nodes, trial.workload.clients)
+    sizes = trial.nodes, trial.workload.clients
+    servers, clients = region_runs(network, *sizes)
+    default = region_runs(placed(in_turn(network), *sizes), *sizes)
     if servers != default[0]:
         values["server_regions"] = Places(servers)
-    if (servers, clients) != default:
+    if clients != default[1]:
         values["client_regions"] = Places(clients)
+    if network.reliable is None and with_default_links(trial, ()).network.reliable:
+        values["reliable"] = False
     return values
 
 

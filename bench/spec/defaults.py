@@ -12,14 +12,12 @@ from typing import Any, Literal
 
 import msgspec
 
-from protocols.parameters import PER_TRIAL
-
 from ..errors import UsageError
 from ..faults.placeholders import FAULT
 from ..subject import Subject, subject_of
 from ..trial import Trial
 from ..trial.derived import CLOSED_LOOP, Derived
-from ..trial.params import build_configs, read_params, seed_names
+from ..trial.params import build_configs, read_params
 from ..workload.spec import Workload
 from .building import programs
 from .deriving import derive
@@ -38,7 +36,7 @@ def with_defaults(cell: TrialOptions, experiment: Experiment) -> TrialOptions:
         cell: the options that the user gave for it. Those that are None were not given.
         experiment: has all cells, likewise, in :meth:`.experiment.Experiment.cells`.
     """
-    cell = replace(cell, runtime=runtime_of(cell, experiment), param=(*cell.param, *_own_draws(cell, experiment)))
+    cell = replace(cell, runtime=runtime_of(cell, experiment))
     if cell.torture:  # the seed draws the rest
         return cell
     nodes = nodes_of(cell)
@@ -128,12 +126,3 @@ def _with_general_mix(cell: TrialOptions, experiment: Experiment) -> TrialOption
 
         kinds = tuple(common_faults(systems))
     return replace(cell, nemesis=msgspec.structs.replace(cell.nemesis, kinds=kinds))
-
-
-def _own_draws(cell: TrialOptions, experiment: Experiment) -> list[tuple[str, str]]:
-    """The parameters that give each trial of a cell its own ring, unless one is given. They would repeat one draw."""
-    if not experiment.compares or cell.torture:  # that draws its own parameters
-        return []
-    family = subject_of(cell.protocol).family
-    named = {family.aliases.get(name, name) for name, _ in cell.param}
-    return [(name, PER_TRIAL) for name in seed_names(family) if name not in named]

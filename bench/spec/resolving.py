@@ -10,14 +10,15 @@ from ..subject import subject_of
 from ..trial import Trial
 from ..trial.params import check_units
 from . import applying
-from .alike import alike, beside_a_program, with_our_workload
 from .axes import PROTOCOL
 from .building import programs
 from .building.tour import toured
 from .building.trial import draft, drawn, finished
 from .building.workload_file import expanded
+from .common_load import beside_a_program, with_our_workload, with_same_load
 from .defaults import nodes_of, with_defaults, with_derived
 from .experiment import Experiment, Purpose
+from .links import with_default_links
 from .sharing import present, shared_by, sharing
 from .trial_options import TrialOptions
 
@@ -42,12 +43,14 @@ def trial_at(experiment: Experiment, point: Point) -> Trial:
         cell, tour = toured(cell, subject, nodes_of(cell))
     typed = cell if cell.torture else expanded(cell)
     cell = with_defaults(typed, experiment)
+    names = present().protocols or [each.name for each in experiment.subjects]
     if cell.torture:
-        return alike(drawn(cell, subject), given, experiment)
+        return with_same_load(drawn(cell, subject), names)
     applying.check_runtime(cell)
     cell = with_our_workload(cell, subject) if beside else cell
     trial = finished(with_derived(draft(cell, subject), typed, cell), cell, subject)
-    return alike(trial if tour is None else msgspec.structs.replace(trial, tour=tour), given, experiment)
+    trial = trial if tour is None else msgspec.structs.replace(trial, tour=tour)
+    return with_default_links(with_same_load(trial, names), names, others_lose=present().repairs_losses)
 
 
 def trials_of(experiment: Experiment) -> list[Trial]:

@@ -21,6 +21,7 @@ from ..trial import Trial
 from ..trial.derived import Derived
 from .building.faults import repetitions
 from .deriving import Aim, derive
+from .links import loses_at_random
 
 CYCLES = 3
 """A fault that repeats without an end happens at least so many times."""
@@ -34,11 +35,13 @@ class Shared:
         values: it takes these, and derives only the others.
         aim: of the experiment's goal.
         protocols: the subjects of all cells.
+        repairs_losses: some cell has reliable links under random loss, so the cells without loss get them too.
     """
 
     values: Derived = field(default_factory=Derived)
     aim: Aim = field(default_factory=Aim)
     protocols: tuple[str, ...] = ()
+    repairs_losses: bool = False
 
 
 _SHARED: ContextVar[Shared | None] = ContextVar("shared", default=None)
@@ -62,10 +65,11 @@ def present() -> Shared:
 def shared_by(trials: Sequence[Trial], aim: Aim, fixed: Derived | None = None, *, live: bool = False) -> Shared:
     """What these cells have in common; see :func:`.deriving.derive`. Trials that were built by hand have no say."""
     made = [trial for trial in trials if trial.derived_values]
+    repairs_losses = any(trial.network.reliable and loses_at_random(trial) for trial in trials)
     if not made:
-        return Shared()
+        return Shared(repairs_losses=repairs_losses)
     protocols = tuple(dict.fromkeys(trial.protocol for trial in made))
-    return Shared(derive(made, aim, fixed or Derived(), live=live), aim, protocols)
+    return Shared(derive(made, aim, fixed or Derived(), live=live), aim, protocols, repairs_losses)
 
 
 def within(shared: Shared, build: Callable[..., Trial]) -> Callable[..., Trial]:

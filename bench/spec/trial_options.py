@@ -197,7 +197,7 @@ class TrialOptions(Layer):
         default="time", metavar="time|shifted|worst|random",
     )
     loss: float | None = option(
-        NETWORK, Share(), "Probability that a message is lost, as 0.01 or 1%.",
+        NETWORK, Share(), "Probability that a packet is lost, as 0.01 or 1%.",
         default="0", axis=CONDITION, into="network.loss",
     )
     duplication: float | None = option(
@@ -205,12 +205,12 @@ class TrialOptions(Layer):
         default="0", axis=CONDITION, into="network.duplication", real=False,
     )
     fifo: bool | None = option(
-        NETWORK, Flag(), "Keep each link's order: a slow message holds up those behind it.",
+        NETWORK, Flag(), "Keep the order of each link's messages. Lost ones still vanish.",
         axis=CONDITION, into="network.fifo", real=False,
     )
     reliable: bool | None = option(
         NETWORK, Flag(), "Links behave as TCP does: they keep the order, and a loss becomes a delay.",
-        default="only beside a real server", negatable=True, axis=CONDITION, into="network.reliable",
+        default="under random loss, and beside a real server", negatable=True, axis=CONDITION, into="network.reliable",
     )
     bandwidth: float | None = option(
         NETWORK, Bandwidth(),

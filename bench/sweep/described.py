@@ -15,8 +15,8 @@ from ..errors import UsageError, unknown_name
 from ..faults.placeholders import FAULT, fills, placeholders
 from ..results.grid import UNUSED, Build, axis_title
 from ..spec import sentences
-from ..spec.alike import SAME_CLIENTS, beside_a_program
 from ..spec.axes import PROTOCOL, axis_words, typed_axes
+from ..spec.common_load import SAME_CLIENTS, beside_a_program
 from ..spec.declaration import CONDITION
 from ..spec.experiment import Experiment
 from ..spec.fault_axes import FaultAxes

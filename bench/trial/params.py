@@ -201,10 +201,9 @@ def seed_names(family: Family) -> list[str]:
 
 
 def drawn_seeds(family: Family, params: Mapping[str, Any], seed: int) -> dict[str, int]:
-    """The number that stands for each ``per-trial`` among the parameters of the trial with this seed."""
-    if PER_TRIAL not in params.values():
-        return {}
-    return {name: seed % 2**63 for name in seed_names(family) if params.get(name) == PER_TRIAL}
+    """The number that stands for each ``per-trial`` in the trial with this seed, given or by default."""
+    drawn = (name for name in seed_names(family) if params.get(name, _field(family, name).default) == PER_TRIAL)
+    return dict.fromkeys(drawn, seed % 2**63)
 
 
 def check_units(family: Family, name: str, given: Any) -> None:

@@ -15,8 +15,8 @@ import numpy as np
 import bench
 from bench.history import OK
 from bench.results.answer import shown
-from bench.spec.alike import SAME_CLIENTS as ALIKE
-from bench.spec.alike import with_same_load as alike
+from bench.spec.common_load import SAME_CLIENTS as ALIKE
+from bench.spec.common_load import with_same_load
 from bench.sweep import Conclusion, Sweep, SweepResult, side_by_side
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.side_by_side import Plotted
@@ -44,7 +44,7 @@ def trial(system: str, election_timeout_s: float) -> Trial:
     }
     protocol = "program" if system == "raftkv" else system
     load = {"rate": 200, "duration": max(5.0, 2 + 4 * seconds), "latency": "2ms", "fault": FAULTS}
-    return alike(bench.make_trial(protocol, runtime="ray", **load, **own[system]), ("raft", "program", "etcd"))
+    return with_same_load(bench.make_trial(protocol, runtime="ray", **load, **own[system]), ("raft", "program", "etcd"))
 
 
 def measure(result: Result, record: RunRecord) -> dict[str, float | None]:

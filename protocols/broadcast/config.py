@@ -82,7 +82,7 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         operation_timeout_s: seconds after which a client gives up on an operation and moves to the next member.
     """
 
-    operation_timeout_s: float = 1.0
+    operation_timeout_s: float = 5.0
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be."""

@@ -32,7 +32,7 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     """
 
     operation_timeout_s: float = 5.0
-    retry_s: float = 0.5
+    retry_s: float = 0.2
     exchanges: int = 1
 
     def validate(self, nodes: int) -> None:

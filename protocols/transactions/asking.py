@@ -64,7 +64,7 @@ class AskingConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
 
     coordinator: str = "first"
     answer_s: float = 1.0
-    operation_timeout_s: float = 2.0
+    operation_timeout_s: float = 5.0
     backoff_s: float = 0.002
 
     def validate(self, nodes: int) -> None:

@@ -49,18 +49,6 @@ def differences(trials: Sequence[Trial], labels: Sequence[str] = ()) -> list[str
     return said
 
 
-def unequal_timers(trials: Sequence[Trial]) -> list[str]:
-    """A sentence if the clients of these trials of ``bench run``, one of each protocol, retry after different times."""
-    sets = _agreeing({trial.protocol: _retry(trial) for trial in trials})
-    if len(sets) < 2:
-        return []
-    each = "; ".join(f"{value} for {names}" for value, names in sets.items())
-    return [
-        f"The clients' retry timers differ: {each}. Under loss or faults, a p99 is often that timer. "
-        "bench sweep makes them equal."
-    ]
-
-
 def _agreeing(values: Mapping[str, str]) -> dict[str, str]:
     """Each known value, with the protocols that have it in words."""
     sets: dict[str, list[str]] = {}

@@ -12,10 +12,8 @@ from contextlib import suppress
 from dataclasses import dataclass
 
 from ...errors import UsageError
-from ...faults.spec import LossyLink
 from ...metrics.guarded import RESOURCE_LOST
 from ...network.placement import regions_of
-from ...network.spec import loses_messages
 from ...stats.wording import quoted
 from ...summary import Group
 from ...trial import Result, Trial
@@ -187,28 +185,6 @@ def _bandwidth(compared: Compared) -> Iterator[str]:
         )
 
 
-def resending(trials: Sequence[Result], option: str = "--reliable") -> Iterator[str]:
-    """A sentence if these compare protocols under loss, and one of them has met it only on plain links."""
-    lossy = [each for each in trials if _loses_messages(each.spec)]
-    protocols = {each.protocol for each in lossy}
-    reliable = {each.protocol for each in lossy if each.spec.network.reliable or each.server_links}
-    if len(protocols) > 1 and protocols - reliable:
-        yield (
-            "Lost messages vanish on these links, so this compares the protocols' own resending. "
-            f"With {option}, the links repair a loss as TCP does."
-        )
-
-
-def _loses_messages(trial: Trial) -> bool:
-    lossy = any(isinstance(fault, LossyLink) and 0 < fault.loss < 1 for fault in trial.faults)
-    return lossy or loses_messages(trial.network)
-
-
-def _resending(compared: Compared) -> Iterator[str]:
-    trials = [group.counted[0] for group in compared.groups]
-    return resending(trials, "--reliable" if compared.command else "Network(reliable=True)")
-
-
 RULES: tuple[Callable[[Compared], Iterable[str]], ...] = (
     _part_of_a_log,
     _leaders,
@@ -216,5 +192,4 @@ RULES: tuple[Callable[[Compared], Iterable[str]], ...] = (
     _shared_cores,
     _guarded_resource,
     _bandwidth,
-    _resending,
 )

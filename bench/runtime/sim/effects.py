@@ -79,18 +79,14 @@ class Effects(Lives):
                 if link.cuts or (link.loss and link.random() < link.loss):
                     self.dropped += 1
                     continue
-                draw = link.draw
-                at = begin + (link.constant if draw is None else draw())
-                if link.extra:
-                    for extra in link.extra:
-                        at += extra()
-                if link.fifo:
-                    drawn, tally = at, link.tally
-                    at = link.last_arrival = at if at > link.last_arrival else link.last_arrival
-                    if tally.skip:
-                        tally.skip -= 1
-                    else:
-                        tally.note(drawn - begin, at - begin)
+                if link.order is not None:
+                    at = link.order.arrival(begin)
+                else:
+                    draw = link.draw
+                    at = begin + (link.constant if draw is None else draw())
+                    if link.extra:
+                        for extra in link.extra:
+                            at += extra()
                 heappush(heap, (at, next(sequence), DELIVER, link.target, source, message))
                 if link.duplication and link.random() < link.duplication:
                     heappush(heap, (link.arrive(begin), next(sequence), DELIVER, link.target, source, message))

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 from ...network.delivered import Tally
 from ...network.latency import Constant, Latency, loss_of, sampler
-from ...network.ordering import Path
+from ...network.ordering import Order, Path
 from ...network.reliable import Stream
 from ...network.replay import Replay
 from ...network.spec import Network
@@ -25,7 +25,9 @@ class Link:
         cuts: how many partitions cut this link now.
         lossy: (loss, duplication) of each fault in force; the worst counts.
         omitted: the loss of each omission in force. It happens in a process, so a reliable link does not repair it.
-        path, stream: of a reliable link; its world sets the latter.
+        path: of a link that keeps the order.
+        order: of such a link that is not reliable.
+        stream: of a reliable link; its world sets it.
         tally: counts its delays, if it keeps the order.
         simple: it is not reliable and has no bandwidth, trace or watcher, so the world's loop handles its messages.
         direct: it is ``simple``, and treats all types of messages alike.
@@ -51,12 +53,11 @@ class Link:
         "draw",
         "duplication",
         "extra",
-        "fifo",
         "free_at",
-        "last_arrival",
         "loss",
         "lossy",
         "omitted",
+        "order",
         "path",
         "random",
         "replay",
@@ -91,13 +92,12 @@ class Link:
         self.duplication = self._duplication = network.duplication
         self.lossy: list[tuple[float, float]] = []
         self.extra: list[Callable[[], int]] = []
-        self.fifo = network.fifo
         self.omitted: list[float] = []
         self.tally = tally or Tally()
-        self.path = Path(latency, self.rng, replay, self.tally) if network.reliable else None
+        self.path = Path(latency, self.rng, replay, self.tally) if network.reliable or network.fifo else None
+        self.order = None if self.path is None or network.reliable else Order(self.path)
         self.stream: Stream[tuple[int, str, Any]] | None = None
         self.bandwidth = network.bandwidth
-        self.last_arrival = 0
         self.free_at = self.busy = 0
         self.sent = 0
         self.shared = False
@@ -118,7 +118,7 @@ class Link:
     @property
     def plain(self) -> bool:
         """Whether nothing but the delay applies."""
-        return self.direct and not (self.cuts or self.loss or self.duplication or self.fifo or self.extra)
+        return self.direct and not (self.cuts or self.loss or self.duplication or self.order or self.extra)
 
     def settle(self) -> None:
         """Recompute what follows from the faults in force, after they have changed."""
@@ -128,7 +128,8 @@ class Link:
             duplication = duplicated if duplicated > duplication else duplication
         if self.path is not None:
             self.path.settle(self.extra, loss, cut=self.cuts > 0)
-            loss = duplication = 0.0
+            if self.order is None:  # its stream repairs the losses
+                loss = duplication = 0.0
         if self.omitted:
             loss = max(loss, *self.omitted)
         self.loss, self.duplication = loss, duplication
@@ -159,14 +160,12 @@ class Link:
 
     def arrive(self, leave: int) -> int:
         """When one copy arrives that is not lost."""
+        if self.order is not None:
+            return self.order.arrival(leave)
         if self.replay is not None:
             at = leave + self.replay.delay(leave)
         else:
             at = leave + (self.constant if self.draw is None else self.draw())
         for extra in self.extra:
             at += extra()
-        if self.fifo:
-            self.last_arrival = max(at, self.last_arrival)
-            self.tally.note(at - leave, self.last_arrival - leave)
-            return self.last_arrival
         return at

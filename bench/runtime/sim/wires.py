@@ -131,7 +131,7 @@ class Wires(Services):
             replay = self.replays.of(latency) if self.replays else None
             tally = self.tallies.of(between_servers=between)
             link = source.links[target] = Link(to, latency, network, rng, between, self.watching, replay, tally)
-            if link.path is not None:
+            if link.path is not None and link.order is None:
                 back = partial(self._path_back, source, to)
                 link.stream = Stream(link.path, back, self.at, partial(self._streamed, to))
         return link

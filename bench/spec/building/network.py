@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from ...errors import UsageError
 from ...network.latency import Latency
 from ...network.measured import file_of, logged_network, network_of, read_latency
-from ...network.placement import placed, region_named, written
+from ...network.placement import in_turn, placed, region_named, written
 from ...network.spec import Network
 from ...trial import Trial
 from ..structures import Places
@@ -63,6 +63,8 @@ def _latency(delay: Latency | str, options: TrialOptions) -> Latency:
 def with_regions(trial: Trial, options: TrialOptions) -> Trial:
     """The trial with its nodes in the regions of the options, and its leader's region as the network spells it.
 
+    By default the clients take the regions from the first, whatever the number of servers.
+
     Raises:
         UsageError: the network does not have them.
     """
@@ -81,6 +83,6 @@ def with_regions(trial: Trial, options: TrialOptions) -> Trial:
     if regions is not None and trial.leader_region is not None:
         trial = replace(trial, leader_region=region_named(trial.leader_region, regions.names, "leader_region"))
     servers, clients = named("server_regions", options.server_regions), named("client_regions", options.client_regions)
-    if not servers and not clients:
+    if not servers and not clients and trial.network != in_turn(trial.network):  # a program has placed them
         return trial
     return replace(trial, network=placed(trial.network, trial.nodes, trial.workload.clients, servers, clients))

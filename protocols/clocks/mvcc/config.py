@@ -75,8 +75,8 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
             violation.
     """
 
-    retry_s: float = 0.1
-    operation_timeout_s: float = 3.0
+    retry_s: float = 0.2
+    operation_timeout_s: float = 5.0
     demand: Literal["promised", "any-skew"] = "promised"
 
     def validate(self, nodes: int) -> None:

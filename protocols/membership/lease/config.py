@@ -84,7 +84,7 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     """
 
     operation_timeout_s: float = 5.0
-    retry_s: float = 0.1
+    retry_s: float = 0.2
     backoff_s: float = 0.01
 
     def validate(self, nodes: int) -> None:

@@ -44,7 +44,7 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     write_back: bool = True
     fast_reads: bool = True
     operation_timeout_s: float = 5.0
-    retry_s: float = 0.15
+    retry_s: float = 0.2
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be in a cluster of ``nodes``."""

@@ -106,7 +106,7 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     page_items: int = PAGE
     phi_threshold: float = 0.0
     heartbeat_s: float = 0.1
-    token_seed: Seed = 0
+    token_seed: Seed = "per-trial"
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be, alone or in a cluster of ``nodes``."""
@@ -221,10 +221,10 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     deletes: float = 0.0
     cart: bool = False
     operation_timeout_s: float = 5.0
-    retry_s: float = 0.3
+    retry_s: float = 0.2
     clock: Clock = "wall"
     max_offset_s: float = 0.5
-    token_seed: Seed = 0
+    token_seed: Seed = "per-trial"
     home_servers: Homes = ()
 
     def validate(self, nodes: int) -> None:

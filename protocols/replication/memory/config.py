@@ -49,7 +49,6 @@ class ClientConfig(RetrierConfig, frozen=True, kw_only=True, forbid_unknown_fiel
             The operation waits until that replica has all that the client has written and read.
     """
 
-    operation_timeout_s: Seconds = 1.0
     failover: bool = True
     move_share: Share = 0.0
     home_servers: Homes = ()

@@ -59,7 +59,7 @@ class ServerConfig(Parameters, frozen=True, kw_only=True, forbid_unknown_fields=
     write_level: Level = "QUORUM"
     vnodes: Annotated[int, Within(1, 4096)] = 16
     allocation: Literal["random", "cassandra"] = "random"
-    token_seed: Seed = 0
+    token_seed: Seed = "per-trial"
     spares: Number = 0
     stream_throughput: Annotated[float, Within(0.001, 1_000_000)] = 24.0
     chunk_bytes: Annotated[int, Within(1, 1 << 24)] = 262_144

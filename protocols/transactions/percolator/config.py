@@ -46,8 +46,8 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
             each retry, up to 64 times this value.
     """
 
-    ask_again_s: float = 0.1
-    operation_timeout_s: float = 2.0
+    ask_again_s: float = 0.2
+    operation_timeout_s: float = 5.0
     backoff_s: float = 0.002
 
     def validate(self, nodes: int) -> None:

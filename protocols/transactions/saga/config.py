@@ -114,7 +114,7 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
 
     cancel_s: float = 2.0
     worry_s: float = 0.0
-    operation_timeout_s: float = 10.0
+    operation_timeout_s: float = 5.0
     ask_again_s: float = 0.2
 
     def validate(self, nodes: int) -> None:

@@ -42,12 +42,11 @@ class Injector:
         "_draw",
         "_duplication",
         "_extra",
-        "_fifo",
         "_free_at",
-        "_last",
         "_loss",
         "_network",
         "_omitted",
+        "_order",
         "_replay",
         "_rng",
         "_slowed_by",
@@ -71,14 +70,13 @@ class Injector:
         self._draw = sampler(latency, rng)
         self._extra: list[Callable[[], int]] = []
         self._slowed_by: tuple[Latency, ...] = ()
-        self._fifo = network.fifo
-        self._last = 0
         self._free_at = 0
         self.busy = 0
         self.dropped = 0
         self.held = 0
         self.once = False
         self.path = Path(latency, rng, replay, tally or Tally())
+        self._order = Order(self.path) if network.fifo else None
         self.settle(None)
 
     def settle(self, trouble: LinkTrouble | None) -> None:
@@ -109,6 +107,7 @@ class Injector:
             return ()
         if self._network.bandwidth:
             sent = self.queued(sent, size)
+        order = order or self._order
         first = self._arrive(sent) if order is None else order.arrival(sent)
         if self._duplication and not self.once and self._rng.random() < self._duplication:
             return first, self._arrive(sent) if order is None else order.arrival(sent)
@@ -138,8 +137,4 @@ class Injector:
             at = sent + (self._constant if self._constant >= 0 else self._draw())
         for extra in self._extra:
             at += extra()
-        if self._fifo:
-            self._last = max(at, self._last)
-            self.path.tally.note(at - sent, self._last - sent)
-            return self._last
         return at

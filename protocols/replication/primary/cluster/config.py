@@ -243,4 +243,3 @@ class ClientConfig(RetrierConfig, frozen=True, kw_only=True, forbid_unknown_fiel
     data_nodes: Number = 0
     read_from: Literal["primary", "secondary", "any", "sticky", "nearest"] = "primary"
     session: Literal["none", "read-your-writes", "monotonic-reads", "causal"] = "none"
-    retry_cap_s: Seconds = 0.4

@@ -1,7 +1,6 @@
-"""Makes the cells of an experiment differ only in what was varied.
+"""The default load of subjects that are compared: operations that all serve, and the clients of a program among them.
 
-Whatever is decided here is written into the trial, so a stored trial runs again by itself. What cannot be made alike
-is said in the answer, by :mod:`bench.report.sentences.reservations`.
+It is written into each trial, so a stored trial runs again by itself.
 """
 
 from __future__ import annotations
@@ -12,16 +11,13 @@ from collections.abc import Sequence
 from msgspec.structs import replace
 
 from ..errors import UsageError
-from ..network.placement import placed
 from ..subject import Subject, subject_of
 from ..trial import Trial
-from ..trial.client_timers import with_equal_timers
 from ..trial.params import describe
 from ..workload.common import common_load
 from ..workload.maelstrom import LIN_KV, WORKLOADS
 from .building import programs
 from .experiment import Experiment
-from .sharing import present
 from .trial_options import TrialOptions
 
 OURS = {LIN_KV: None, "txn-list-append": "list-append"}
@@ -50,20 +46,10 @@ def with_our_workload(cell: TrialOptions, subject: Subject) -> TrialOptions:
     return cell if subject.takes_bin else dataclasses.replace(cell, workload=OURS.get(cell.workload, cell.workload))
 
 
-def alike(trial: Trial, cell: TrialOptions, experiment: Experiment) -> Trial:
-    """The trial of a cell, with the load, the links, the clients' timers and their regions of the other cells."""
-    subjects = list(map(subject_of, present().protocols)) or experiment.subjects
-    if len(subjects) > 1:
-        trial = _with_links_of_servers(with_same_load(trial, [each.name for each in subjects]), subjects)
-        if experiment.compares:
-            trial = with_equal_timers(trial, subject_of(trial.protocol).family, [each.family for each in subjects])
-    if experiment.compares and cell.client_regions is None and _sizes_differ(experiment):
-        trial = replace(trial, network=placed(trial.network, trial.nodes, trial.workload.clients))
-    return trial
-
-
 def with_same_load(trial: Trial, names: Sequence[str]) -> Trial:
     """The trial with a load that all these subjects serve, and with a program's clients if one of them is a program."""
+    if len(names) < 2:
+        return trial
     family, subjects = subject_of(trial.protocol).family, list(map(subject_of, names))
     trial = replace(trial, workload=common_load(trial.workload, family, [each.family for each in subjects]))
     if not any(each.takes_bin for each in subjects):
@@ -73,21 +59,3 @@ def with_same_load(trial: Trial, names: Sequence[str]) -> Trial:
     same = {timeout: seconds, "operation_timeout_s": seconds, "retry_s": seconds, "client_faults": True}
     known = {each.name for each in describe(family) if each.role != "server" or each.name in (timeout, "client_faults")}
     return replace(trial, params={**{name: value for name, value in same.items() if name in known}, **trial.params})
-
-
-def _with_links_of_servers(trial: Trial, subjects: Sequence[Subject]) -> Trial:
-    """The trial with reliable links, if real servers meet protocols, all use TCP, and the user has not decided."""
-    systems = [each.system for each in subjects if each.system is not None]
-    models = [each.family for each in subjects if not each.real]
-    if not (systems and models) or trial.network.reliable is not None:
-        return trial
-    if any(each.datagrams for each in models) or any(each.capabilities.datagrams for each in systems):
-        return trial
-    return replace(trial, network=replace(trial.network, reliable=True))
-
-
-def _sizes_differ(experiment: Experiment) -> bool:
-    """Whether the cells may differ in their servers: by an axis, a variant, or the default of a real system."""
-    if experiment.varied & {"nodes", "server_regions"}:
-        return True
-    return experiment.options.nodes is None and len({each.default_nodes for each in experiment.subjects}) > 1

@@ -1,0 +1,49 @@
+"""Whether a trial's links are reliable or plain, if the user has not said so."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from msgspec.structs import replace
+
+from ..faults.spec import LossyLink
+from ..network.spec import logged_outages, loses_messages
+from ..subject import Subject, subject_of
+from ..trial import Trial
+
+
+def with_default_links(trial: Trial, names: Sequence[str], *, others_lose: bool = False) -> Trial:
+    """The trial with reliable links beside a real server and under random loss, unless a subject sends datagrams.
+
+    Args:
+        trial: with its faults.
+        names: the subjects of all cells, which get the same kind of link.
+        others_lose: another cell has reliable links under random loss.
+    """
+    subjects = [subject_of(name) for name in dict.fromkeys((trial.protocol, *names))]
+    if trial.network.reliable is not None or all(each.real for each in subjects) or any(map(_datagrams, subjects)):
+        return trial
+    beside_a_server = any(each.real for each in subjects)
+    if beside_a_server or ((others_lose or loses_at_random(trial)) and not _tests_resending(trial, subjects)):
+        return replace(trial, network=replace(trial.network, reliable=True))
+    return trial
+
+
+def loses_at_random(trial: Trial) -> bool:
+    """Whether its network, a measured log or a scheduled fault loses some packets. A loss of 1 is a cut."""
+    scheduled = any(isinstance(fault, LossyLink) and 0 < fault.loss < 1 for fault in trial.faults)
+    return scheduled or loses_messages(trial.network) or bool(logged_outages(trial.network))
+
+
+def _datagrams(subject: Subject) -> bool:
+    return subject.family.datagrams if subject.system is None else subject.system.capabilities.datagrams
+
+
+def _tests_resending(trial: Trial, subjects: Sequence[Subject]) -> bool:
+    """Whether the trial hunts for bugs, or asks for what only plain links do.
+
+    Maelstrom's protocol promises a program no delivery, so a program must meet lost messages.
+    """
+    hunts = trial.nemesis is not None or trial.mutant is not None or any(each.takes_bin for each in subjects)
+    duplicating = any(isinstance(fault, LossyLink) and fault.duplication for fault in trial.faults)
+    return hunts or duplicating or trial.network.duplication > 0 or trial.network.fifo
