@@ -48,6 +48,7 @@ from ..trial.leader_region import leader_changes, misplaced_leader
 from ..trial.promises import LIVENESS
 from ..trial.record import RunRecord, events_of
 from ..trial.regions import client_regions
+from ..trial.repairs import stalling
 from ..trial.result import METRICS_VERSION
 from ..units import nanoseconds, seconds
 from ..workload.loads import beyond, figures, kind_of, writes_of
@@ -107,7 +108,7 @@ def assess(
     verdicts = machine.excuse(raw_verdicts, hindrance.text)
     extra_models = beyond(trial.workload, family, promised(trial, family))
     measured = {
-        model: machine.excuse(judged(with_preload, model, trial.check_budget_s), hindrance.text)
+        model: machine.excuse(judged(with_preload, model, trial.check_budget_s), hindrance.text or stalling(trial))
         for model in dict.fromkeys((*trial.measure, *extra_models))
     }
     void: Void | None
@@ -128,7 +129,7 @@ def assess(
     happened = happened_in(trial, record, family)
     unaided = _without_repaired_reads(with_preload, requests)
     harm = harm_of(trial, family, unaided.history, lambda: events_of(record), happened, record.discarded)
-    harm = machine.without_unarrived(harm, bool(excused_reason), by_name(verdicts))
+    harm = machine.without_unarrived(harm, bool(excused_reason or stalling(trial)), by_name(verdicts))
     failovers = recovery.outages(
         marks, faults, leaders, family.recovery, history, record.lives, seen_until, trial.nodes
     )
@@ -314,7 +315,8 @@ def all_verdicts(
 ) -> list[Verdict]:
     """Return the verdicts of the promised models (or of ``checks``, if given) and those of the runtime."""
     of_runtime = [_unless_overloaded(each, trial, record) for each in excused(trial, family, record)]
-    return [*_run_checks(trial, record, family, checks), *of_runtime, *opinions.judge(trial, record, family)]
+    verdicts = [*_run_checks(trial, record, family, checks), *of_runtime, *opinions.judge(trial, record, family)]
+    return machine.excuse(verdicts, stalling(trial))
 
 
 def _unless_overloaded(verdict: Verdict, trial: Trial, record: RunRecord) -> Verdict:

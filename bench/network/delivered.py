@@ -25,7 +25,7 @@ class Tally:
     """A sample of the messages of some links.
 
     Attributes:
-        skip: the messages to pass before the next sample. The simulator's loop counts them down itself.
+        skip: the messages to pass before the next sample.
     """
 
     __slots__ = ("samples", "skip")

@@ -15,6 +15,7 @@ from ..metrics.detection import DEEMED_DOWN, changes, lives
 from ..network.spec import loses_messages
 from ..trial import Trial
 from ..trial.record import RunRecord
+from ..trial.repairs import repair_time
 
 DISTURBING = ("pause", "stall", "partition", "slow-node", "slow-link", "lossy-link", "slow-disk", "clock-drift", "cut",
               "send-omission", "receive-omission", "byzantine", "suspend", "clock-error", "leap-second",
@@ -95,7 +96,7 @@ def judge(trial: Trial, record: RunRecord, family: Family) -> list[Verdict]:
     times = list(record.quiet)
     config = family.server_config(**{name: value for name, value in trial.params.items()
                                      if name in family.server_config.__struct_fields__})  # fmt: skip
-    settles = round(family.opinions.settles(config, trial.nodes) * 1e9)
+    settles = round(family.opinions.settles(config, trial.nodes) * 1e9) + repair_time(trial)
     if calm(record, settles) and not (trial.runtime == "ray" and trial.network.loss):
         times.insert(0, (record.load_end, True))
     excused = settles if loses_messages(trial.network) else 0

@@ -19,7 +19,7 @@ from ..network.telling import long_delay
 from ..trial import Trial, claims
 from ..trial.record import QUIET
 from ..trial.remedies import remedy
-from ..trial.repairs import may_stall, repair_time
+from ..trial.repairs import repair_time
 from ..trial.timing import WAITS, Timing, timing_of
 from .readback import Reader, comes_first, read_back
 
@@ -145,9 +145,6 @@ def liveness_verdict(trial: Trial, dead: str) -> Verdict:
     if trial.liveness <= 1:
         return inapplicable("liveness", "the trial has no liveness phase")
     clients = trial.workload.clients
-    if dead and may_stall(trial):
-        reason = f"{dead}; at this loss TCP itself can stall for that long, so the protocol need not be at fault"
-        return Verdict(name="liveness", verdict="unknown", reason=reason, examined=clients)
     return Verdict(name="liveness", verdict="invalid" if dead else "valid", reason=dead, examined=clients)
 
 

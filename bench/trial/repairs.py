@@ -5,7 +5,7 @@ from __future__ import annotations
 from ..faults.nemesis import CUT, MOST_LOSS
 from ..faults.spec import LossyLink
 from ..network.congestion import LONGEST_TIMEOUT, longest_back_off
-from ..network.spec import highest_loss
+from ..network.spec import highest_loss, logged_outages
 from . import Trial
 
 
@@ -19,9 +19,17 @@ def repair_time(trial: Trial) -> int:
     lossy = min(sum(length for _, length in episodes), trial.duration)
     # A timeout that has doubled throughout the loss is about as long as that was, and lost acknowledgements add to it.
     after_faults = min(longest_back_off(max((loss for loss, _ in episodes), default=0)), 2 * lossy)
-    return max(after_faults, longest_back_off(highest_loss(trial.network)))
+    after_outage = min(2 * max(logged_outages(trial.network), default=0), 2 * trial.duration, LONGEST_TIMEOUT)
+    return max(after_faults, after_outage, longest_back_off(highest_loss(trial.network)))
 
 
-def may_stall(trial: Trial) -> bool:
-    """Whether its reliable links lose so much for good that their back-off can outlast any wait of the run."""
-    return bool(trial.network.reliable) and longest_back_off(highest_loss(trial.network)) == LONGEST_TIMEOUT
+def stalling(trial: Trial) -> str:
+    """Why a missed deadline need not be the protocol's fault; empty if the run allows for its links' back-off.
+
+    A sender backs off until a segment and its acknowledgement both get through. From a lasting loss of 20% on, that can
+    outlast any wait of the run.
+    """
+    loss = highest_loss(trial.network)
+    if not trial.network.reliable or longest_back_off(1 - (1 - loss) ** 2) < LONGEST_TIMEOUT:
+        return ""
+    return f"at a lasting loss of {loss:.0%}, TCP itself can stall for longer than the run waited"

@@ -30,6 +30,7 @@ from ...trial import Trial
 from ...trial.in_flight import in_flight
 from ...trial.leader_region import place_leader
 from ...trial.record import QUIET, RunRecord
+from ...trial.repairs import repair_time
 from ...trial.timing import timing_of
 from ...workload.final import FinalRead, Order, Seen, final_read
 from ...workload.loads import kind_of, make_load
@@ -393,6 +394,7 @@ class Simulation:
         world, opinions = self.world, self.family.opinions
         assert opinions is not None
         limit = world.now + round(opinions.settles(self.server_config, len(world.servers)) * 1e9)
+        limit += repair_time(self.trial)
         step = max(20_000_000, 20_000 * len(world.servers))  # inspecting every server is expensive
         while world.now < limit and not world.stopped:
             down = {machine.name for machine in world.servers if machine.engine is None}

@@ -23,6 +23,7 @@ from ....network.replay import Replays
 from ....trial import Trial
 from ....trial.leader_region import place_leader
 from ....trial.record import RunRecord
+from ....trial.repairs import repair_time
 from ....trial.timing import timing_of
 from ....workload.final import Order, Seen
 from ....workload.loads import kind_of
@@ -254,7 +255,7 @@ class LiveRun:
         """After faults, give the failure detectors their promised time to learn which servers are up."""
         opinions = self.family.opinions
         assert opinions is not None
-        needed = round(opinions.settles(self.server_config, self.trial.nodes) * 1e9)
+        needed = round(opinions.settles(self.server_config, self.trial.nodes) * 1e9) + repair_time(self.trial)
         since = monotonic_ns()
         if self.injector.records:
             self.injector.run(since + min(needed, self.timing.liveness))
