@@ -18,7 +18,7 @@ from ..literal import print_json
 from ..network.placement import placement
 from ..network.telling import told
 from ..platforms import require_linux
-from ..report.sentences.log_coverage import run_notes
+from ..report.sentences.log_coverage import replayed_part
 from ..results.single_runs import HISTORY, begin, encode, keep, keep_partial
 from ..run import run_trial
 from ..runtime.calibration import keep as keep_floor
@@ -107,7 +107,7 @@ def execute(
         derived += tuple(subject_of(trial.protocol).notes(trial))
         derived += (*programs.notes(trial), *zones_across_regions(trial, family))
         where = filter(None, [placement(trial.network, trial.nodes, trial.workload.clients)])
-        read = (*told(trial.network), *where, *input_notes(options), *run_notes(trial))
+        read = (*told(trial.network), *where, *input_notes(options), *replayed_part([trial]))
         for doubt in (*read, *output.notes, *doubts(trial), *derived, *filter(None, [announcement([trial])])):
             console(to_stderr=True).print(f"note: {doubt}", soft_wrap=True, highlight=False)
     folder: Path | None = None

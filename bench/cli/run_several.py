@@ -12,7 +12,7 @@ from ..execution.preloads import announcement
 from ..explanation import check_explainable
 from ..metrics.longest_outage import outages_text
 from ..report.sentences import sharing
-from ..report.sentences.log_coverage import run_notes
+from ..report.sentences.log_coverage import replayed_part
 from ..report.sentences.reservations import misplaced_zones
 from ..report.sentences.schedule import remarks
 from ..report.sentences.setup import differing_loads, placements
@@ -77,7 +77,7 @@ def run_beside(
     out.print(table, soft_wrap=True)
     if any(subject_of(each).takes_bin for each in names):
         out.print(SAME_CLIENTS)
-    said = (*placements(wanted), *input_notes(given), *run_notes(wanted[0]), *differing_loads(wanted))
+    said = (*placements(wanted), *input_notes(given), *replayed_part(wanted[:1]), *differing_loads(wanted))
     said += tuple(sharing.cautions([(title_of(result.spec), [result]) for result in results]))
     said += tuple(f"{trial.protocol}: {each}" for trial in wanted for each in misplaced_zones(trial))
     for sentence in (*said, *remarks(results)):

@@ -83,8 +83,8 @@ class Trace(msgspec.Struct, frozen=True, omit_defaults=True):
         times: of each delay, in ns from the beginning, ascending; it holds until the next.
         length: ns after which the trace begins anew.
         outages: (from, until) in ns: what is sent then is lost.
-        shifted: the trial's seed draws where it begins.
-        start: where it begins otherwise, in ns.
+        shifted: each seed after the first begins at another place; see :func:`.replay.start_of`.
+        start: where it begins, in ns.
     """
 
     times: tuple[int, ...]

@@ -185,7 +185,7 @@ def _of_pings(rows: _Rows, order: str) -> tuple[Measured, list[int]]:
     has_outage = longest_silence(pings) > 0 or has_changes(pings)
     in_time = times is not None and order != "random" and len(pings) <= LONGEST_TRACE and has_outage
     delays = {
-        pair: replayed(every[pair], order == "shifted", origin=0.0)
+        pair: replayed(every[pair], order == "even", origin=0.0)
         if in_time and len({each.sent for each in every[pair]}) > 1
         else drawn(every[pair], directed=rows.directed, most=rows.most_delays)
         for pair in trips

@@ -48,10 +48,10 @@ change between up and down, and each down begins an outage.
 
 Where each ping of one host has its time (``-D``, ``date``, ``ts``, a column ``time``), the trace is replayed in its
 order: a message takes what was measured when it is sent, counted from the beginning of the load, on every link alike.
-Past its end the trace begins anew. Lost pings in a row, more than chance explains, are an outage of all links. All
-seeds meet the same trace; ``--trace-order shifted`` lets the seed draw where it begins, and ``worst`` begins at the
-longest outage, or else at the stretch of the load's length with the highest mean delay. Before and after the load, each
-message takes the median.
+Past its end the trace begins anew. Lost pings in a row, more than chance explains, are an outage of all links. If the
+trace is longer than the load, seed 1 meets its worst stretch, and further seeds are spread evenly over it. The worst
+stretch has the longest outage, or else the highest mean delay. With ``--trace-order worst`` all seeds meet it, and with
+``time`` they meet the beginning. Before and after the load, each message takes the median.
 
 ``--trace-order random`` draws the delay of each message by itself, as it is done where times are missing. Up to 4,000
 delays are then fitted so that round trips have the median, the p99 and the maximum of the pings. The maximum of a
@@ -171,7 +171,7 @@ def read_latency(path: Path, order: str = "time") -> Empirical:
 
     Args:
         path: what ``ping``, ``fping`` or ``mtr`` printed, or a table.
-        order: how a trace is used: ``time``, ``shifted`` or ``random``.
+        order: how a trace is used: ``even``, ``time`` or ``random``.
 
     Raises:
         UsageError: with the line that is wrong.

@@ -3,17 +3,19 @@
 from __future__ import annotations
 
 from bisect import bisect_right
-from random import Random
 
 from .latency import Empirical, Latency, Trace
 from .spec import Network
 
 NEVER = 1 << 62
+GOLDEN = 0.6180339887498949
+"""Steps of this share of a circle leave gaps of nearly equal size, however many are taken."""
 
 
 def start_of(trace: Trace, seed: int) -> int:
     """The place in a trace at which the load of the trial with this seed begins, in ns."""
-    return Random(f"{seed}/trace").randrange(trace.length) if trace.shifted else trace.start
+    step = round(GOLDEN * trace.length) if trace.shifted else 0
+    return (trace.start + (seed - 1) * step) % trace.length
 
 
 class Replay:

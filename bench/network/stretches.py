@@ -14,12 +14,13 @@ from msgspec.structs import replace
 from numpy.typing import NDArray
 
 from .latency import Empirical, Latency, Trace
+from .replay import start_of
 from .round_trips import percentiles
 from .spec import Network
 from .spread import Floats
 
-WORST = "worst"
-"""The value of ``--trace-order``."""
+EVEN, WORST = "even", "worst"
+"""Values of ``--trace-order``. The first is its default."""
 AS_SLOW = 0.97
 """A stretch with this share of the worst one's mean delay is as good a test."""
 MOMENTS = 2000
@@ -54,6 +55,22 @@ class Log:
         own, worst = self.means(np.array([start, self.worst]))
         return bool(own >= AS_SLOW * worst)
 
+    def share_worse(self, starts: Sequence[int], factor: float) -> float:
+        """The share of the log that is worse than the stretches from these places.
+
+        That is its outages, unless one of them has the longest, and what is slower than all of them by that factor.
+        """
+        slowest = factor * self.means(np.array(starts)).max()
+        slower = self.means(self._edges[:-1]) > slowest
+        worse = int(np.diff(self._edges)[slower].sum())
+        if not any(map(self.has_worst, starts)):
+            worse += sum(end - begin for begin, end in self.trace.outages)
+        return worse / self.trace.length
+
+    def start_in(self, seed: int, warmup: int) -> int:
+        """Where the measured stretch of a trial begins."""
+        return (start_of(self.trace, seed) + warmup) % self.trace.length
+
     def means(self, starts: NDArray[np.int64]) -> Floats:
         """The mean delay of the stretch from each of these places."""
         rounds, ends = np.divmod(starts + self.window, self.trace.length)
@@ -76,10 +93,13 @@ class Log:
 
 
 def logs_of(network: Network, window: int) -> list[Log]:
-    """The timed logs of a network. Of the links between regions, which share one log, the worst stands for all."""
+    """The timed logs of a network that are longer than the window.
+
+    Of the links between regions, which share one log, the worst stands for all.
+    """
     between = [] if network.regions is None else network.regions.logged()
     found = (_worst_of(links, window) for links in ([network.latency], [network.client_latency], [*between]))
-    return [each for each in found if each is not None]
+    return [each for each in found if each is not None and each.window < each.trace.length]
 
 
 def _worst_of(links: Sequence[Latency | None], window: int) -> Log | None:
@@ -92,11 +112,16 @@ def _worst_of(links: Sequence[Latency | None], window: int) -> Log | None:
 
 
 def from_worst(network: Network, warmup: int, duration: int) -> Network:
-    """The network whose logs reach their worst stretch when the warm-up of such a load ends."""
+    """The network whose logs reach their worst stretch when the warm-up of such a load ends.
+
+    Of a log that the seeds sample, that holds for seed 1. If the load covers all of it, each seed replays it as it is.
+    """
 
     def moved(link: Empirical, log: Log | None) -> Empirical:
         if link.trace is None or log is None:
             return link
+        if link.trace.shifted and log.window >= log.trace.length:
+            return replace(link, trace=replace(link.trace, shifted=False))
         return replace(link, trace=replace(link.trace, start=(log.worst - warmup) % log.trace.length))
 
     window, regions = duration - warmup, network.regions

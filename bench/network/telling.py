@@ -108,8 +108,8 @@ def _outages(regions: Regions) -> str:
 
 
 def _replayed(trace: Trace) -> str:
-    start = "a place that the seed draws" if trace.shifted else "the beginning of the load"
-    start = f"{_short(trace.start)} into the log" if trace.start else start
+    start = f"{_short(trace.start)} into the log" if trace.start else "the beginning of the load"
+    start = "another place for each seed" if trace.shifted else start
     return f"replayed in their order from {start}, {_short(trace.length)} long"
 
 

@@ -42,8 +42,8 @@ from .tables import (
 )
 
 ORDERS: dict[str, str] = {
+    "even": "as it was measured, from places that the seeds spread evenly over it",
     "time": "as it was measured, from the beginning of the load",
-    "shifted": "as it was measured, from a place that the seed draws",
     "worst": "as it was measured, from its worst stretch",
     "random": "each message by itself, at random",
 }
@@ -133,7 +133,7 @@ def _trace(path: Path, order: str) -> Empirical:
             f"{path} has {len(pings):,} measurements; {LONGEST_TRACE:,} at most are replayed in their order: "
             f"cut out the part that matters, or draw from them (--trace-order random)"
         )
-    return replayed(pings, order == "shifted", unlisted, lost_too)
+    return replayed(pings, order == "even", unlisted, lost_too)
 
 
 def _is_replayed(pings: Sequence[Ping], order: str) -> bool:

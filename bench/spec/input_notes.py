@@ -16,6 +16,7 @@ from ..network.measured import (
     network_of,
     read_latency,
 )
+from ..network.stretches import EVEN, WORST
 from .building.network import MEASURED
 from .building.workload_file import workload_notes
 from .trial_options import TrialOptions, flag
@@ -36,7 +37,7 @@ def input_notes(options: TrialOptions, varied: Mapping[str, Sequence[Any]] | Non
 
 def _about(name: str, text: str, order: str | None, loss_given: bool) -> Iterator[str]:
     """Sentences about the file that an option names; none if it names no file."""
-    used = order or "time"
+    used = order or EVEN
     if name == "network" or (name == "latency" and logged_network(text) is not None):
         if not (notes := network_notes(text, used)):
             return
@@ -50,7 +51,7 @@ def _about(name: str, text: str, order: str | None, loss_given: bool) -> Iterato
     elif is_file(text):
         yield from latency_fit(Path(text), used)
         yield from (f"{doubt.removesuffix('.')}." for doubt in doubts_about(Path(text), used))
-        if order in ("shifted", "worst") and read_latency(Path(text), used).trace is None:
+        if order in (EVEN, WORST) and read_latency(Path(text), used).trace is None:
             yield f"--trace-order {order} has no effect without one host's timed pings: delays are drawn at random."
         links = [read_latency(Path(text), used)] if loss_given else []
     else:

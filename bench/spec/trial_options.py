@@ -193,8 +193,9 @@ class TrialOptions(Layer):
     )
     trace_order: str | None = option(
         NETWORK, Text(),
-        "Replay a timed latency trace from its beginning, a random offset or its worst stretch, or sample from it.",
-        default="time", metavar="time|shifted|worst|random",
+        "Which stretch of a long timed log each seed replays: evenly spread ones, the first or the worst. "
+        "With random, delays are drawn from all of it.",
+        default="even", metavar="even|time|worst|random",
     )
     loss: float | None = option(
         NETWORK, Share(), "Probability that a packet is lost, as 0.01 or 1%.",

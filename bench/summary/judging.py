@@ -15,6 +15,7 @@ from ..trial import Result
 from .bounds import EVERY_TRIAL, MEDIAN, Limits
 from .metrics import Measure
 from .promises import harm_promises
+from .sampled_logs import beyond_the_stretches
 from .unresolved import OpenBound, open_bound
 
 
@@ -37,7 +38,7 @@ class Finding:
 
     Attributes:
         passes: the estimate meets it. That orders the settings while the trials cannot tell.
-        doubt: if the bound lies inside the range of the trials.
+        doubt: if the bound lies inside the range of the trials, or the rest of a measured log could break it.
         needed: the trials that it takes to show a share as small as the bound, if there were fewer; otherwise 0.
         allowed: the harms for which it misses the bound although no trial had them, because the setting allows them.
     """
@@ -93,6 +94,8 @@ def judge(
     # The cases of one trial need not be independent, so it takes 50 trials to see a script's share of 2%.
     needed = math.ceil(1 / limits.at_most) if metric.pooled and passes and limits.at_most else 0
     doubt = open_bound(metric, limits, trials, tolerated if limits.at_most is None else 1 - tolerated)
+    if passes and doubt is None:
+        doubt = beyond_the_stretches(metric, limits, trials)
     return Finding(passes, doubt, needed if len(readings) < needed else 0)
 
 

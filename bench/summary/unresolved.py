@@ -38,6 +38,7 @@ class OpenBound:
         pool: if the metric is a percentile of all trials together.
         blind: further trials like these would not tell either.
         remedy: what could.
+        worse_share: if the doubt is about a measured log, the share of it that is worse than where the bound was met.
     """
 
     metric: Measure
@@ -45,6 +46,7 @@ class OpenBound:
     pool: Pool | None
     blind: bool
     remedy: Remedy
+    worse_share: float = 0.0
 
 
 def open_bound(metric: Measure, limits: Limits, trials: Sequence[Result], q: float = 0.5) -> OpenBound | None:

@@ -28,13 +28,12 @@ from ..benchmark.table import scores_of
 from ..sentences import advice, capacity, single_trial
 from ..sentences.basis import basis
 from ..sentences.conclusions import alike_by
-from ..sentences.log_coverage import TO_TEST
 from ..sentences.recommendation import recommendation
 from ..sentences.wording import MARKS, TRADE_MARK
 from ..tables import model
 from ..tables.digest import MOST_ROWS, trial_digest
 
-COMMANDS = (TO_TEST, advice.TO_REPLAY)
+COMMANDS = (advice.TO_REPLAY,)
 """The lines that begin so are not wrapped, so that they can be copied."""
 MOST_CHARACTERS = 480
 """Four lines of a page. A second sentence that would pass this is folded, to keep the plot on the first screen."""

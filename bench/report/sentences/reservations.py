@@ -21,7 +21,7 @@ from ...trial.leader_region import can_place_leader
 from ...trial.programs import server_names
 from ...trial.zones import zones_across_regions
 from ...units import plural
-from .log_coverage import TO_TEST, coverage, worst_command
+from .log_coverage import replayed_part
 from .setup import family_of
 from .sharing import shared_cores
 
@@ -48,8 +48,7 @@ class Compared:
 def reservations(groups: Sequence[Group], command: str = "") -> list[str]:
     """The sentences that qualify an answer about these cells. For the arguments, see :class:`Compared`."""
     compared = Compared([group for group in groups if any(each.protocol for each in group.counted)], command)
-    said = [sentence for rule in RULES for sentence in rule(compared)] if compared.groups else []
-    return sorted(said, key=lambda each: each.startswith("\n"))  # a command comes last, on a line of its own
+    return [sentence for rule in RULES for sentence in rule(compared)] if compared.groups else []
 
 
 # --- leaders --------------------------------------------------------------------------------------------------------
@@ -169,11 +168,10 @@ def _guarded_resource(compared: Compared) -> Iterator[str]:
 # --- links ----------------------------------------------------------------------------------------------------------
 
 
-def _part_of_a_log(compared: Compared) -> Iterator[str]:
-    if found := coverage([[each.spec for each in group.counted] for group in compared.groups]):
-        yield f"This holds only for {found.part}. {found.details}"
-        if found.options and compared.command:
-            yield f"\n{TO_TEST}{worst_command(compared.command, found.options)}"
+def _part_of_a_log(compared: Compared) -> list[str]:
+    """Of the first cell concerned. A median over trials does not show what only a few stretches have."""
+    cells = (replayed_part([each.spec for each in group.counted]) for group in compared.groups)
+    return next(filter(None, cells), [])
 
 
 def _bandwidth(compared: Compared) -> Iterator[str]:

@@ -53,7 +53,9 @@ def open_text(bound: str, cells: Sequence[tuple[str, OpenBound]]) -> str:
     """That a bound lies inside the ranges of some named cells, with the range of the first."""
     (name, found), alone = cells[0], len(cells) == 1
     noun = noun_of(found.metric)
-    if found.pool and found.pool.too_few:
+    if found.worse_share:
+        why = f"{100 * found.worse_share:.2g}% of the measured log is worse than any stretch in which it was met"
+    elif found.pool and found.pool.too_few:
         why = f"a {noun} needs {found.pool.needed:,} requests, and all trials together have {found.pool.requests:,}"
     else:
         why = f"the {noun} is {range_text(found.metric, found.reading)}"

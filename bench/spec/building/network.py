@@ -11,6 +11,7 @@ from ...network.latency import Latency
 from ...network.measured import file_of, logged_network, network_of, read_latency
 from ...network.placement import in_turn, placed, region_named, written
 from ...network.spec import Network
+from ...network.stretches import EVEN
 from ...trial import Trial
 from ..structures import Places
 from ..trial_options import TrialOptions, flag
@@ -30,7 +31,7 @@ def network_from(options: TrialOptions) -> Network:
     Raises:
         UsageError: they contradict each other, or a file is invalid.
     """
-    order = options.trace_order or "time"
+    order = options.trace_order or EVEN
     base = network_of(options.network, order) if isinstance(options.network, str) else options.network or Network()
     if options.network is not None and options.latency is not None:
         raise UsageError("--network already sets the latency: give it or --latency, not both")
@@ -56,7 +57,7 @@ def _latency(delay: Latency | str, options: TrialOptions) -> Latency:
     """The delay, or that of a file. A loss that was asked for replaces the one that the file measured."""
     if not isinstance(delay, str):
         return delay
-    found = read_latency(Path(delay), options.trace_order or "time")
+    found = read_latency(Path(delay), options.trace_order or EVEN)
     return found if options.loss is None else replace(found, loss=0.0)
 
 

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from protocols.family import Family
 
 from ...errors import UsageError
-from ...network.stretches import WORST, from_worst
+from ...network.stretches import EVEN, WORST, from_worst
 from ...network.telling import shortest_round_trip
 from ...runtime.calibration import kept
 from ...subject import Subject
@@ -27,7 +27,7 @@ from ..trial_options import TrialOptions
 from . import programs
 from .faults import nemesis_of, scheduled
 from .load import workload_of
-from .network import network_from, with_regions
+from .network import names_measurements, network_from, with_regions
 
 
 def draft(options: TrialOptions, subject: Subject) -> Trial:
@@ -60,7 +60,7 @@ def finished(trial: Trial, options: TrialOptions, subject: Subject) -> Trial:
     if options.liveness is not None and trial.derives_liveness:
         trial = replace(trial, default_liveness=None)
     trial.validate()
-    if options.trace_order == WORST:
+    if names_measurements(options) and options.trace_order in (None, EVEN, WORST):
         trial = replace(trial, network=from_worst(trial.network, trial.warmup, trial.duration))
     _check_ranges(trial)
     params = trial.params if options.mutant is None else {**find_mutant(family, options.mutant).params, **trial.params}
