@@ -21,7 +21,7 @@ from ..trial import Trial
 from ..trial.derived import Derived
 from .building.faults import repetitions
 from .deriving import Aim, derive
-from .links import loses_at_random
+from .links import loses_at_random, with_default_links
 
 CYCLES = 3
 """A fault that repeats without an end happens at least so many times."""
@@ -65,7 +65,7 @@ def present() -> Shared:
 def shared_by(trials: Sequence[Trial], aim: Aim, fixed: Derived | None = None, *, live: bool = False) -> Shared:
     """What these cells have in common; see :func:`.deriving.derive`. Trials that were built by hand have no say."""
     made = [trial for trial in trials if trial.derived_values]
-    repairs_losses = any(trial.network.reliable and loses_at_random(trial) for trial in trials)
+    repairs_losses = any(with_default_links(each, ()).network.reliable for each in trials if loses_at_random(each))
     if not made:
         return Shared(repairs_losses=repairs_losses)
     protocols = tuple(dict.fromkeys(trial.protocol for trial in made))

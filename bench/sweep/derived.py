@@ -50,8 +50,9 @@ def _stored(options: Options) -> Derived:
 
 
 def _stand_ins(plain: Sequence[Cell], faults: FaultAxes) -> Iterator[Trial]:
-    for trial in (each.template for each in plain if each.template.derived_values):
+    for trial in (each.template for each in plain):
         for point in faults.points:
             with suppress(UsageError):  # it is reported later, with the name of the cell
-                needs_of(trial)
+                if trial.derived_values:
+                    needs_of(trial)
                 yield outlasting(trial, faults.at(point))

@@ -91,7 +91,8 @@ def expand_grid(sweep: Sweep, options: Options) -> Grid:
     plain = _cells_without_faults(sweep, options.overrides, faults, refused)
     limits.CELLS.check_total(len(plain) * len(faults.points), "the grid with its faults")
     shared = shared_by_cells(sweep, options, plain, faults)
-    if len(shared.protocols) > 1 or any(each.template.with_derived(shared.values) != each.template for each in plain):
+    changed = any(each.template.with_derived(shared.values) != each.template for each in plain)
+    if changed or len(shared.protocols) > 1 or shared.repairs_losses:
         refused.clear()
         sweep = replace(sweep, trial=within(shared, sweep.trial or trial_of))
         plain = _cells_without_faults(sweep, options.overrides, faults, refused)

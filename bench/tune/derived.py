@@ -30,4 +30,4 @@ def _at_corners(study: Study) -> Iterator[Trial]:
         with suppress(UsageError):  # an invalid candidate is reported when the study is checked
             if (trial := study.build(point, 1)).derived_values:
                 needs_of(trial)
-                yield trial
+            yield trial

@@ -33,7 +33,7 @@ SYSTEMS = {
     "raft": ("raft", CLIENT),
     "abd": ("abd", {"operation_timeout_s": TIMEOUT_S}),
     "quorums": ("leaderless", STORE),
-    "sloppy": ("leaderless", {**STORE, "replicas": 3, "sloppy": True, "token_seed": "per-trial"}),
+    "sloppy": ("leaderless", {**STORE, "replicas": 3, "sloppy": True}),
     "one": ("leaderless", {**STORE, "read_level": "ONE", "write_level": "ONE"}),
 }
 ABOUT = {

@@ -40,7 +40,6 @@ def trial(quorums: str) -> Trial:
         network=Network(latency=Exponential(10 * MS), client_latency=Constant(MS // 2)),
         params={
             "replicas": n,
-            "token_seed": "per-trial",
             "read_level": str(r),
             "write_level": str(w),
             "read_repair": "none",

@@ -35,7 +35,6 @@ def trial(sloppy: bool, trouble: str) -> Trial:
         network=network("zones"),
         params={
             "sloppy": sloppy,
-            "token_seed": "per-trial",
             "request_timeout_s": 0.05,
             "retry_s": 0.2,
             "operation_timeout_s": 0.5,

@@ -42,7 +42,6 @@ def trial(network: str, nodes: int, delay_s: float, jitter: float, read: int, wr
         network=beside(between_servers, nodes),
         params={
             "replicas": REPLICAS,
-            "token_seed": "per-trial",
             "read_level": str(read),
             "write_level": str(write),
             "read_repair": repair,

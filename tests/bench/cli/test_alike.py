@@ -15,12 +15,13 @@ from bench.cli import main
 from bench.errors import UsageError
 from bench.metrics.guarded import RESOURCE_LOST
 from bench.network.placement import region_named, regions_of
+from bench.network.spec import Network
+from bench.plugins import protocol_names
 from bench.report.sentences.conclusions import answer
 from bench.results.variables import variables
 from bench.run import prepare
 from bench.spec.command import command_of
 from bench.sweep import Options
-from bench.trial.client_timers import with_equal_timers
 from bench.trial.mutation import load_family
 from bench.trial.regions import client_regions
 from tests.bench.spec.describing import cell_trial, protocol_study, protocol_sweep
@@ -39,15 +40,25 @@ def island(tmp_path: Path) -> Path:
     return path
 
 
-@pytest.mark.parametrize("runtime", ["sim", "ray"])
-def test_clients_get_the_largest_default_timers(runtime: str) -> None:
-    clients = clients_of("raft", "causal", "leaderless", runtime=runtime)
-    assert {(each.retry_s, each.operation_timeout_s) for each in clients} == {(0.3, 5.0)}
-    assert clients_of("partitioned", "leaderless")[0].ask_again_s == 0.3
+@pytest.mark.parametrize(
+    ("timer", "defaults"),
+    [
+        ("retry_s", {0.2}),
+        ("ask_again_s", {0.2}),
+        ("retry_cap_s", {1.0}),
+        ("backoff_max_s", {1.0}),
+        ("operation_timeout_s", {5.0}),
+        # A lock's client asks again after it. A client of atomic commit, which never does, gives the attempt up.
+        ("answer_s", {0.1, 1.0}),
+    ],
+)
+def test_all_clients_have_the_same_default_timers(timer: str, defaults: set[float]) -> None:
+    configs = [load_family(name).client_config() for name in protocol_names()]
+    assert {getattr(each, timer, None) for each in configs} - {None} == defaults
 
 
-def test_timers_stay_for_one_protocol_and_where_they_are_given() -> None:
-    assert cell_trial(("chain",), {}, "sim") == bench.make_trial("chain")
+def test_timers_are_the_same_beside_another_protocol_and_stay_where_they_are_given() -> None:
+    assert cell_trial(("raft", "chain"), {}, "sim", protocol="chain") == bench.make_trial("chain")
     assert [each.retry_s for each in clients_of("raft", "chain", param=("retry_s=50ms",))] == [0.05, 0.05]
 
 
@@ -57,12 +68,10 @@ def test_a_timeout_that_is_too_short_for_the_distance_is_still_derived() -> None
 
 
 def test_a_servers_timer_of_the_same_name_stays() -> None:
-    families = [load_family("kafka"), load_family("null")]
-    trial = with_equal_timers(bench.make_trial("kafka"), families[0], families)
+    trial = bench.make_trial("kafka", param={"client.retry_s": "500ms"})
     _, server, client = prepare(trial)
     assert (server.retry_s, client.retry_s) == (0.2, 0.5)
     assert "--param client.retry_s=0.5" in command_of(trial)
-    assert bench.make_trial("kafka", param={"client.retry_s": "500ms"}) == trial
 
 
 def test_clients_stay_in_their_regions_when_the_servers_change() -> None:
@@ -75,7 +84,7 @@ def test_clients_stay_in_their_regions_when_the_servers_change() -> None:
     assert set(map(client_regions, trials)) == {("VA", "OR")}
     # Joined sweeps would otherwise take them for different networks.
     assert len({(each["network"], each["client_regions"]) for each in map(variables, trials)}) == 1
-    assert client_regions(swept()) == client_regions(bench.make_trial("raft", **options)) == ("EU", "JP")
+    assert client_regions(swept()) == client_regions(bench.make_trial("raft", **options)) == ("VA", "OR")
     assert swept(nodes=5) == bench.make_trial("raft", nodes=5, **options)
 
 
@@ -189,20 +198,35 @@ def test_a_model_gets_reliable_links_beside_tcp(
 
 
 @pytest.mark.parametrize(
-    ("axes", "options", "said"),
+    ("protocol", "options", "reliable"),
     [
-        ({}, {"loss": 0.01}, True),
-        ({}, {"fault": "lossy-link n1 by 0.1 at 0s for 1s"}, True),
-        ({"reliable": [False, True]}, {"loss": 0.01}, False),
-        ({}, {}, False),
+        ("raft", {"loss": 0.01}, True),
+        ("raft", {"fault": "lossy-link n1 by 0.1 at 0s for 1s"}, True),
+        ("raft", {}, False),
+        ("raft", {"fault": "lossy-link n1 by 1 at 0s for 1s"}, False),
+        ("raft", {"loss": 0.01, "reliable": False}, False),
+        ("raft", {"loss": 0.01, "nemesis": "general"}, False),
+        ("raft", {"loss": 0.01, "duplication": 0.01}, False),
+        ("raft", {"loss": 0.01, "fifo": True}, False),
+        ("idempotency", {"loss": 0.01, "mutant": "retry-with-a-new-key", "nemesis": False}, False),
+        ("swim", {"loss": 0.01}, False),
     ],
 )
-def test_protocols_under_loss_are_compared_by_their_resending(
-    axes: dict[str, Any], options: dict[str, Any], said: bool, tmp_path: Path
-) -> None:
-    swept = bench.run_sweep(["raft", "chain"], axes, out=tmp_path, **options, **QUICK)
-    assert ("own resending. With --reliable" in answer(swept)) == said
-    assert {bool(row.result.spec.network.reliable) for row in swept.rows} == {False, bool(axes)}
+def test_random_loss_is_packet_loss(protocol: str, options: dict[str, Any], reliable: bool) -> None:
+    assert bool(bench.make_trial(protocol, **options).network.reliable) == reliable
+
+
+def test_the_command_of_a_trial_with_plain_links_under_loss_asks_for_them() -> None:
+    assert "--no-reliable" in command_of(bench.Trial(protocol="raft", network=Network(loss=0.01)))
+
+
+@pytest.mark.parametrize(
+    "options", [{}, {"keys": 4}, {"fault": "lossy-link n1 by {share} at 0s for 1s"}], ids=["derived", "given", "fault"]
+)
+def test_a_cell_without_loss_has_the_links_of_those_with_loss(options: dict[str, Any], tmp_path: Path) -> None:
+    grid = {"share" if "fault" in options else "loss": [0.0, 0.01]}
+    swept = bench.run_sweep("raft", grid, out=tmp_path, **options, **QUICK)
+    assert {row.result.spec.network.reliable for row in swept.rows} == {True}
 
 
 def printed(command: str) -> str:
@@ -223,12 +247,6 @@ def test_a_zone_that_spans_regions_is_named(
     where = "--network ec2-2013 --server-regions VA:2+EU:2"
     text = printed(f"{command} leaderless {where} --param write_level={level} --param zones={zones}")
     assert ("zone VA has servers in both VA and EU" in text) == ("Give --param zones=VA,VA,EU,EU " in text) == said
-
-
-def test_a_run_of_several_says_that_timers_differ(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.chdir(tmp_path)
-    assert "bench sweep makes them equal" in printed("run raft chain --loss .02")
-    assert "timers differ" not in printed("run raft chain --loss .02 --param retry_s=0.2")
 
 
 def test_a_leader_that_serves_no_request_is_not_compared(island: Path, tmp_path: Path) -> None:

@@ -53,7 +53,6 @@ def test_its_trials_are_those_of_the_command_with_equal_timers_and_a_ring_per_se
     (cells, options), (expected, _) = sweep.planned(Options()), plain.planned(how)
     assert [each.trial("ray", 2) for each in cells] == [each.trial("ray", 2) for each in expected]
     assert (len(cells), options.seeds, options.live) == (8, 0, 3)
-    assert cells[0].template.params["token_seed"] == "per-trial"
     assert (
         cells[0].template != Sweep.of("leaderless", rate=200, latency="1ms", fault="crash n3 at 2s").cells()[0].template
     )

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from functools import partial
 from itertools import count
 from pathlib import Path as File
@@ -14,14 +15,16 @@ import numpy as np
 import pytest
 
 import bench
+from bench.assessment.assess import all_verdicts
+from bench.checkers.verdict import Verdict
 from bench.network import Constant
 from bench.network.delivered import Tally
 from bench.network.ordering import Path
 from bench.network.reliable import Stream
 from bench.network.spec import Network
 from bench.run import run_trial
-from bench.runtime.phases import liveness_verdict
-from bench.trial import Result, Trial
+from bench.trial import Result
+from bench.trial.mutation import load_family
 from bench.trial.repairs import repair_time
 from tests.calibration.systems import SIMULATED
 from tests.calibration.tcp import Clock, Load, modelled
@@ -133,14 +136,14 @@ def test_duplication_has_no_effect_and_the_trial_says_so() -> None:
     assert doubled.warnings[0].startswith("--duplication has no effect")
 
 
-def test_ordered_links_record_their_delay_and_fifo_admits_to_lengthening_it() -> None:
+def test_ordered_links_record_their_delay_and_it_is_the_stated_one() -> None:
     wide = partial(echoes, latency="lognormal(20ms,0.8)", duration=4)
     reliable, fifo = wide(), wide(reliable=None, fifo=True)
     assert reliable.link_delays["clients"].p50_s == pytest.approx(0.02, rel=0.1) and not reliable.warnings
     delay = fifo.link_delays["clients"]
     assert delay.stated_p50_s == pytest.approx(0.02, rel=0.1)
     assert 2 * delay.p50_s == pytest.approx(fifo.latency_s.p50, rel=0.15)
-    assert "was not the stated one" in fifo.warnings[0] and "--reliable" in fifo.warnings[0]
+    assert delay.p50_s == pytest.approx(0.02, rel=0.1) and not fifo.warnings
     assert not wide(reliable=None, duration=0.2).link_delays
 
 
@@ -178,10 +181,14 @@ def test_a_back_off_that_outlasts_the_default_deadline_is_no_violation(protocol:
 
 
 @pytest.mark.parametrize(
-    ("reliable", "loss", "verdict"), [(True, 0.35, "invalid"), (True, 0.36, "unknown"), (False, 0.5, "invalid")]
+    ("reliable", "loss", "verdict"), [(True, 0.19, "invalid"), (True, 0.2, "unknown"), (False, 0.5, "invalid")]
 )
 def test_a_stall_that_the_back_off_explains_is_no_violation(reliable: bool, loss: float, verdict: str) -> None:
-    """Ten losses in a row double 200 ms beyond two minutes, and 0.36 ** 9 is just above one in 10,000."""
-    trial = Trial(protocol="ring", network=Network(loss=loss, reliable=reliable))
-    assert liveness_verdict(trial, "8 of 8 clients were not served").verdict == verdict
-    assert liveness_verdict(trial, "").verdict == "valid"
+    """Ten failed round trips in a row double 200 ms beyond two minutes. (1 - 0.8²) ** 9 is just above 1 in 10,000."""
+    trial = bench.make_trial("raft", rate=20)
+    record, family = run_trial(trial)[1], load_family("raft")
+    names = ("liveness", "convergence", "election_safety")
+    failed = tuple(Verdict(name=name, verdict="invalid", reason="it failed", examined=1) for name in names)
+    lossy = msgspec.structs.replace(trial, network=Network(loss=loss, reliable=reliable))
+    found = {each.name: each.verdict for each in all_verdicts(lossy, replace(record, verdicts=failed), family)}
+    assert [found[name] for name in names] == [verdict, verdict, "invalid"]

@@ -119,7 +119,7 @@ def test_times_make_it_a_trace(tmp_path: Path, text: str) -> None:
     trace = Trace(times=(0, SECOND, 2 * SECOND), length=3 * SECOND)
     expected = Empirical((10 * MS, 450 * MS, 10 * MS), trace=trace)
     assert latency == expected
-    assert latency_of(tmp_path, text, "shifted").trace == msgspec.structs.replace(trace, shifted=True)
+    assert latency_of(tmp_path, text, "even").trace == msgspec.structs.replace(trace, shifted=True)
     assert latency_of(tmp_path, text, "random") == Empirical((10 * MS, 10 * MS, 450 * MS))
     assert msgspec.json.decode(msgspec.json.encode(Network(latency=expected)), type=Network).latency == expected
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shlex
 from pathlib import Path
 from typing import Any
 
@@ -14,10 +13,13 @@ import bench
 from bench.errors import UsageError
 from bench.network.latency import Empirical
 from bench.network.measured import network_of, quantiles, read_latency
+from bench.network.replay import start_of
 from bench.network.spec import latency_between
-from bench.report.pages.first_screen import opening
-from bench.report.sentences.conclusions import answer
-from bench.report.sentences.log_coverage import TO_TEST, run_notes
+from bench.report.sentences.log_coverage import replayed_part
+from bench.summary.bounds import Limits
+from bench.summary.judging import Outcome, judge
+from bench.summary.metrics import measure
+from bench.tune.api import exit_code
 from tests.bench.spec.describing import cell_trial, notes_about
 
 S = 10**9
@@ -129,8 +131,9 @@ def test_a_log_of_changes_has_outages_and_no_loss(tmp_path: Path, header: str, u
     assert link.trace is not None
     assert (link.loss, link.trace.outages) == (0, ((600 * S, 605 * S), (980 * S, 995 * S)))
     assert lost(read_latency(path, "random")) == pytest.approx(20 / 1000)
-    assert "an outage of 15 s at 980 s, was not tested" in run_notes(bench.make_trial("raft", latency=path))[0]
-    assert "was tested." in run_notes(bench.make_trial("raft", latency=path, duration=40, trace_order="worst"))[0]
+    trace = bench.make_trial("raft", latency=path, duration=40).network.latency.trace  # type: ignore[union-attr]
+    assert trace is not None
+    assert start_of(trace, 1) == (980 - 40 // 4) * S
 
 
 def test_regular_pings_of_which_every_second_is_lost_stay_a_loss(tmp_path: Path) -> None:
@@ -156,29 +159,35 @@ def calm_start(tmp_path: Path) -> Path:
     return saved(tmp_path, "time,rtt_ms", *(f"{at},{60 if 70 <= at < 75 else 10}" for at in range(100)))
 
 
-def test_a_goal_is_met_only_for_the_replayed_part(calm_start: Path, tmp_path: Path) -> None:
-    def swept(order: str) -> Any:
-        return bench.run_sweep(
-            "raft", latency=calm_start, trace_order=order, want="p50 <= 50ms", out=tmp_path / order, **QUICK
-        )
-
-    said, command = answer(first := swept("time")).splitlines()
-    assert "is met. This holds only for the first 1 s of the log's 100 s. Its worst stretch, at 70 s, was not" in said
-    assert command.endswith("--duration 2 --trace-order worst")  # 30 round trips of 60 ms
-    assert command.count("--trace-order") == 1
-    assert command in opening(first, "", None).text().splitlines()  # whole, so that it can be copied
-    assert "3 random stretches of 1 s" in answer(swept("shifted"))
-    said = answer(worst := swept("worst"))
-    assert "Your goal is not met" in said
-    assert TO_TEST not in said
-    assert worst.frame().p50_s.median() == pytest.approx(2 * 0.06, rel=0.05)
+def test_the_seeds_sample_a_long_log_evenly_from_its_worst_stretch(calm_start: Path) -> None:
+    latency: Any = bench.make_trial("raft", latency=calm_start).network.latency
+    starts = [start_of(latency.trace, seed) / S for seed in range(1, 101)]
+    assert starts[0] == 70
+    assert all(9 <= sum(tenth <= each < tenth + 10 for each in starts) <= 11 for tenth in range(0, 100, 10))
 
 
-def test_a_study_prints_the_command_with_its_goal(calm_start: Path, tmp_path: Path) -> None:
-    how = {"latency": calm_start, "want": "p50 <= 50ms", "confirm": 3, "out": tmp_path / "out", **QUICK}
-    result = bench.run_study("raft", {"nodes": [1, 3]}, **how).result
-    words = shlex.split(result.answer[result.lead - 1].removeprefix(TO_TEST))
-    assert words[-8:] == ["--runtime", "sim", "--want", "p50 <= 50ms", "--duration", "2", "--trace-order", "worst"]
+@pytest.mark.parametrize(
+    ("order", "column", "bound", "outcome"),
+    [
+        ("even", "p99_s", 0.05, Outcome.OPEN),  # the slow stretch is 5% of the log
+        ("even", "p90_s", 0.05, Outcome.MET),
+        ("even", "p99_s", 0.5, Outcome.MET),
+        ("time", "p99_s", 0.05, Outcome.OPEN),
+        ("time", "p99_s", 0.5, Outcome.MET),  # six times 20 ms would not break it
+        ("worst", "p50_s", 0.05, Outcome.MISSED),
+    ],
+)
+def test_a_bound_is_not_met_if_the_rest_of_the_log_could_break_it(
+    calm_start: Path, order: str, column: str, bound: float, outcome: Outcome
+) -> None:
+    options: dict[str, Any] = {"latency": calm_start, "trace_order": order, "rate": 200, "duration": 2}
+    trials = [bench.run_trial("raft", seed=seed, invariants=False, **options).result for seed in (1, 2, 3)]
+    assert judge(measure(column), Limits(at_most=bound), trials).outcome == outcome
+
+
+def test_a_study_leaves_such_a_bound_open_too(calm_start: Path, tmp_path: Path) -> None:
+    how = {**QUICK, "latency": calm_start, "want": "p99 <= 50ms", "confirm": 3, "rate": 200, "out": tmp_path / "out"}
+    assert exit_code(bench.run_study("raft", {"nodes": [1, 3]}, **how).result) in (3, 4)
 
 
 def test_the_worst_stretch_begins_after_the_warmup(calm_start: Path) -> None:
@@ -186,8 +195,9 @@ def test_the_worst_stretch_begins_after_the_warmup(calm_start: Path) -> None:
         return bench.make_trial("raft", latency=calm_start, **options).network.latency
 
     assert latency(trace_order="worst", warmup=2, duration=7).trace.start == 68 * S
-    assert b"start" not in msgspec.json.encode(latency())  # so stored trials keep their keys
-    assert not run_notes(bench.make_trial("raft", latency=calm_start, duration=100))
+    assert b"start" not in msgspec.json.encode(latency(trace_order="time"))  # so stored trials keep their keys
+    assert latency(duration=100) == latency(duration=100, trace_order="time")
+    assert not replayed_part([bench.make_trial("raft", latency=calm_start, duration=100)])
     assert cell_trial(("raft",), {"trace_order": "worst"}, "sim", latency="2ms") == bench.make_trial(
         "raft", latency="2ms"
     )

@@ -214,7 +214,7 @@ def test_the_command_names_the_files_of_measurements(tmp_path, monkeypatch):
     (tmp_path / "ping.csv").write_text("time,rtt_ms,note\n0,20,\n1,-,\n2,30,\n3,20,\n")
     for arguments in (
         "--network rtt.csv",
-        "--latency ping.csv --trace-order shifted",
+        "--latency ping.csv --trace-order time",
         "--network rtt.csv --client-latency ping.csv --loss 0",
     ):
         options = options_of(f"bench run raft {arguments}")

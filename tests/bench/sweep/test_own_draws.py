@@ -46,11 +46,11 @@ def test_a_given_seed_fixes_the_ring_and_the_share_is_shown_unasked(protocol: st
 @PROTOCOLS
 def test_a_trial_is_the_run_with_its_seed_as_token_seed(protocol: str, tmp_path: Path) -> None:
     drawn = sweep(protocol, tmp_path, 2).rows[-1].result
-    given, default = (
+    given, default, other = (
         bench.run_trial(protocol, seed=2, param=["replicas=1", "vnodes=1", *more], **LOAD).result
-        for more in (["token_seed=2"], [])
+        for more in (["token_seed=2"], [], ["token_seed=0"])
     )
-    assert drawn.trace_hash == given.trace_hash != default.trace_hash
+    assert drawn.trace_hash == given.trace_hash == default.trace_hash != other.trace_hash
     assert with_timeouts(drawn.spec, load_family(protocol)).params["token_seed"] == 2, "actors get this trial"
     plain = replace(drawn, spec=replace(drawn.spec, params=default.spec.params))
     assert len(of_results("both", [drawn, plain]).cells) == 1, "a sweep is still a baseline for a run"
