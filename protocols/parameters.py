@@ -32,6 +32,8 @@ Seed = Annotated[int, Within(0, 2**63)] | Literal["per-trial"]
 The harness replaces ``per-trial`` by the trial's seed. Make that the default, or all trials repeat one draw."""
 Homes = Annotated[tuple[str, ...], "homes"]
 """The home server of each client; see :func:`home_of`. On a network with regions, the harness fills it in."""
+Zones = Annotated[tuple[str, ...], "zones"]
+"""The zone of each server in turn. On a network with regions, the harness makes the zones follow the regions."""
 
 
 def home_of(client: str, servers: Sequence[str], homes: Homes) -> str:
@@ -47,6 +49,11 @@ def home_of(client: str, servers: Sequence[str], homes: Homes) -> str:
 def home_fields(config: type) -> list[str]:
     """The parameters of a configuration whose type is :data:`Homes`."""
     return [name for name, hint in _hints(config).items() if hint == Homes]
+
+
+def zone_fields(config: type) -> list[str]:
+    """The parameters of a configuration whose type is :data:`Zones`."""
+    return [name for name, hint in _hints(config).items() if hint == Zones]
 
 
 class Parameters(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):

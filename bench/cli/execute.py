@@ -33,7 +33,6 @@ from ..trial import Result, Trial
 from ..trial.claims import caveats, stated
 from ..trial.record import RunRecord
 from ..trial.remedies import notes
-from ..trial.zones import zones_across_regions
 from ..units import exact_duration, plural
 from .hunt import Found, hunt, wanted
 from .progress import progress
@@ -105,7 +104,7 @@ def execute(
         family = subject_of(trial.protocol, trial.mutant).family
         derived = (*notes(trial, family), *caveats(trial, family), *stated(trial, family))
         derived += tuple(subject_of(trial.protocol).notes(trial))
-        derived += (*programs.notes(trial), *zones_across_regions(trial, family))
+        derived += tuple(programs.notes(trial))
         where = filter(None, [placement(trial.network, trial.nodes, trial.workload.clients)])
         read = (*told(trial.network), *where, *input_notes(options), *replayed_part([trial]))
         for doubt in (*read, *output.notes, *doubts(trial), *derived, *filter(None, [announcement([trial])])):

@@ -13,7 +13,6 @@ from ..explanation import check_explainable
 from ..metrics.longest_outage import outages_text
 from ..report.sentences import sharing
 from ..report.sentences.log_coverage import replayed_part
-from ..report.sentences.reservations import misplaced_zones
 from ..report.sentences.schedule import remarks
 from ..report.sentences.setup import differing_loads, placements
 from ..results.single_runs import check_runs, keep
@@ -79,7 +78,6 @@ def run_beside(
         out.print(SAME_CLIENTS)
     said = (*placements(wanted), *input_notes(given), *replayed_part(wanted[:1]), *differing_loads(wanted))
     said += tuple(sharing.cautions([(title_of(result.spec), [result]) for result in results]))
-    said += tuple(f"{trial.protocol}: {each}" for trial in wanted for each in misplaced_zones(trial))
     for sentence in (*said, *remarks(results)):
         out.print(sentence, markup=False, soft_wrap=True)
     if any(result.latency_s.p99 is None for result in results):

@@ -139,8 +139,12 @@ def _coarse_timeline(seconds: list[list[Any]]) -> dict[str, Any] | None:
 
 def _with_former_defaults(result: Result) -> Result:
     """Name the parameters whose default has changed since, so that a replay runs the stored trial."""
-    if result.metrics_version >= 5 or not (former := _FORMER_DEFAULTS.get(result.protocol)):
+    if result.metrics_version >= 5:
         return result
+    former, params = _FORMER_DEFAULTS.get(result.protocol, {}), result.spec.params
     # A run derived a longer timeout where the default was too short.
-    had = {name: result.figures.get(f"derived.{name}", default) for name, default in former.items()}
-    return replace(result, spec=replace(result.spec, params={**had, **result.spec.params}))
+    had: dict[str, Any] = {name: result.figures.get(f"derived.{name}", default) for name, default in former.items()}
+    local = any(str(params.get(level)).startswith("LOCAL_") for level in ("read_level", "write_level"))
+    if result.protocol == "leaderless" and params.get("zones") and not local:
+        had["routing"] = "any"  # only a LOCAL level kept a client in its zone
+    return replace(result, spec=replace(result.spec, params={**had, **params}))

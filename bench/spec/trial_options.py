@@ -179,9 +179,9 @@ class TrialOptions(Layer):
     )
     leader_region: str | None = option(
         NETWORK, Text(),
-        "Region of --network to which the leader of raft, paxos, vr or zab is moved before the load. After a "
+        "Region of --network to which a leader that can hand over, such as raft's, is moved before the load. After a "
         "failover, any server may lead.",
-        default="wherever it is elected", metavar="REGION", axis=SETTING, into="leader_region", real=False,
+        default="one that the seed draws", metavar="REGION", axis=SETTING, into="leader_region", real=False,
     )
     latency: Latency | str | None = option(
         NETWORK, Delay(), 'One-way delay: 2ms, "lognormal(2ms, 0.5)", or a file with ping or mtr output or a table.',

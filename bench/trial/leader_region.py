@@ -1,4 +1,4 @@
-"""Moves the leader into the region that a trial names, before its load begins, in the simulator and on actors.
+"""Moves the leader into the region that a trial names or draws, before its load begins, in the simulator and on actors.
 
 The cluster elects a leader as it always does. If that one is elsewhere, the operator asks it to hand over. Nothing
 holds the leadership there afterwards: a failover elects whichever server the protocol would.
@@ -16,6 +16,8 @@ from ..faults.targets import zones_of
 from ..units import NS_PER
 from . import Trial
 
+DRAWN = "per-trial"
+"""As a trial's ``leader_region``, it stands for the region that the seed draws."""
 ATTEMPTS = 20
 ROUND_TRIPS = 4
 """The time allowed to one handover. Zab's is the longest: one message, and then three round trips."""
@@ -45,6 +47,8 @@ def check_leader_region(trial: Trial, family: Family) -> None:
     if trial.early:
         raise UsageError("leader_region does not apply to an early trial, whose load begins before there is a leader")
     zones = _servers_by_region(trial)
+    if region == DRAWN:
+        return
     if region not in zones:
         raise unknown_name("leader_region", region, zones)
     if not zones[region]:
@@ -56,6 +60,15 @@ def check_leader_region(trial: Trial, family: Family) -> None:
 
 def _servers_by_region(trial: Trial) -> dict[str, tuple[str, ...]]:
     return zones_of(trial.network, [f"n{number + 1}" for number in range(trial.nodes)], ())
+
+
+def _first_leaders(trial: Trial) -> tuple[str, ...]:
+    """The servers of the leader's region. Consecutive seeds take the regions in turn, in the order of their names."""
+    zones = _servers_by_region(trial)
+    if trial.leader_region != DRAWN:
+        return zones[trial.leader_region or ""]
+    occupied = sorted(name for name, servers in zones.items() if servers)
+    return zones[occupied[trial.seed % len(occupied)]]
 
 
 def place_leader(
@@ -74,7 +87,7 @@ def place_leader(
     """
     if trial.leader_region is None or trial.network.regions is None:
         return
-    wanted = _servers_by_region(trial)[trial.leader_region]
+    wanted = _first_leaders(trial)
     pause = ROUND_TRIPS * max(map(max, trial.network.regions.rtt)) + MARGIN
     before = None
     for _ in range(ATTEMPTS):
@@ -88,11 +101,14 @@ def place_leader(
 
 
 def misplaced_leader(trial: Trial, leaders: Sequence[tuple[int, str]]) -> str | None:
-    """Why the trial is void, if its load began without a leader in its region. ``leaders`` is the record's."""
-    if trial.leader_region is None:
+    """Why the trial is void, if its load began without a leader in the region that it names.
+
+    ``leaders`` is the record's. Nobody asked for a drawn region, whose servers may not even be members.
+    """
+    if trial.leader_region in (None, DRAWN):
         return None
     earlier = [server for at, server in leaders if at <= 0]
-    if earlier and earlier[-1] in _servers_by_region(trial)[trial.leader_region]:
+    if earlier and earlier[-1] in _first_leaders(trial):
         return None
     return f"no server in {trial.leader_region} was the leader when the load began"
 

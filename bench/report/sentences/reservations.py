@@ -8,18 +8,15 @@ from __future__ import annotations
 import math
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from contextlib import suppress
 from dataclasses import dataclass
 
-from ...errors import UsageError
 from ...metrics.guarded import RESOURCE_LOST
 from ...network.placement import regions_of
 from ...stats.wording import quoted
 from ...summary import Group
 from ...trial import Result, Trial
-from ...trial.leader_region import can_place_leader
+from ...trial.leader_region import DRAWN
 from ...trial.programs import server_names
-from ...trial.zones import zones_across_regions
 from ...units import plural
 from .log_coverage import replayed_part
 from .setup import family_of
@@ -68,7 +65,7 @@ class _Led:
 
     @property
     def chosen(self) -> bool:
-        return self.group.trials[0].spec.leader_region is not None
+        return self.group.trials[0].spec.leader_region not in (None, DRAWN)
 
     def exceeds(self, other: _Led) -> bool:
         """By half of the trials, which moves a median even if it was chance, or by three standard errors."""
@@ -86,7 +83,10 @@ def _leader_region(trial: Result) -> str | None:
 
 
 def _leaders(compared: Compared) -> Iterator[str]:
-    """The region whose share of the leaders differs most between two cells that both have a server there."""
+    """The region whose share of the leaders differs most between two cells that both have a server there.
+
+    Leaders that can hand over start alike, so this concerns real servers and protocols such as PBFT.
+    """
     if not compared.command:  # a script may place them on purpose
         return
     by_region: dict[str, list[_Led]] = {}
@@ -111,28 +111,6 @@ def _leaders(compared: Compared) -> Iterator[str]:
         f"{plural(most.total, 'trial')} of {quoted(most.group.name)}, but in {least.count} of {least.total} of "
         f"{quoted(least.group.name)}."
     )
-    families = [family_of(each.group.trials[0].spec) for each in (most, least)]
-    if not (most.chosen or least.chosen) and all(each and can_place_leader(each) for each in families):
-        yield "To place them alike, add leader_region=REGION."
-
-
-# --- zones ------------------------------------------------------------------------------------------------------------
-
-
-def misplaced_zones(trial: Trial) -> list[str]:
-    """A sentence if a level counts by zones that span regions."""
-    with suppress(UsageError):  # a stored trial whose parameters this version does not have
-        if (family := family_of(trial)) is not None:
-            return zones_across_regions(trial, family)
-    return []
-
-
-def _zones(compared: Compared) -> list[str]:
-    """Of the first cell concerned."""
-    for group, spec in zip(compared.groups, compared.specs, strict=True):
-        if said := misplaced_zones(spec):
-            return [f"With {quoted(group.name)}, {said[0]}"]
-    return []
 
 
 # --- machines -------------------------------------------------------------------------------------------------------
@@ -186,7 +164,6 @@ def _bandwidth(compared: Compared) -> Iterator[str]:
 RULES: tuple[Callable[[Compared], Iterable[str]], ...] = (
     _part_of_a_log,
     _leaders,
-    _zones,
     _shared_cores,
     _guarded_resource,
     _bandwidth,

@@ -19,6 +19,7 @@ from ...results.result import SweepResult
 from ...stats.wording import quoted
 from ...subject import subject_of
 from ...trial import Trial
+from ...trial.leader_region import DRAWN
 from ...trial.mutation import brought
 from ...units import exact_duration, plural
 from ...workload.kind import Mix
@@ -113,7 +114,8 @@ def network_parts(trial: Trial) -> list[str]:
     network, plain = trial.network, Network()
     if network.regions is not None:
         parts = [f"regions {', '.join(network.regions.names)}"]
-        parts += [f"the leader starts in {trial.leader_region}"] * (trial.leader_region is not None)
+        start = "a region that the seed draws" if trial.leader_region == DRAWN else trial.leader_region
+        parts += [f"the leader starts in {start}"] * (trial.leader_region is not None)
     elif network.latency == plain.latency:
         parts = ["no injected delay"]
     else:

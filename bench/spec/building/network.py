@@ -13,6 +13,7 @@ from ...network.placement import in_turn, placed, region_named, written
 from ...network.spec import Network
 from ...network.stretches import EVEN
 from ...trial import Trial
+from ...trial.leader_region import DRAWN
 from ..structures import Places
 from ..trial_options import TrialOptions, flag
 
@@ -81,7 +82,7 @@ def with_regions(trial: Trial, options: TrialOptions) -> Trial:
             )
         return [region_named(each, regions.names, f"region in {flag(option)}") for each in places.names]
 
-    if regions is not None and trial.leader_region is not None:
+    if regions is not None and trial.leader_region is not None and trial.leader_region != DRAWN:
         trial = replace(trial, leader_region=region_named(trial.leader_region, regions.names, "leader_region"))
     servers, clients = named("server_regions", options.server_regions), named("client_regions", options.client_regions)
     if not servers and not clients and trial.network != in_turn(trial.network):  # a program has placed them

@@ -28,6 +28,7 @@ from . import programs
 from .faults import nemesis_of, scheduled
 from .load import workload_of
 from .network import names_measurements, network_from, with_regions
+from .places import with_places
 
 
 def draft(options: TrialOptions, subject: Subject) -> Trial:
@@ -40,7 +41,8 @@ def draft(options: TrialOptions, subject: Subject) -> Trial:
     check_nodes(trial.nodes)  # before names are made for all of them
     trial = replace(trial, workload=workload_of(options, subject), network=network_from(options))
     trial = replace(trial, params=read_params(subject.family, (*programs.parameters(options), *options.param)))
-    return with_regions(replace(trial, nemesis=nemesis_of(options, subject, trial)), options)
+    trial = with_regions(replace(trial, nemesis=nemesis_of(options, subject, trial)), options)
+    return with_places(trial, subject.family)
 
 
 def finished(trial: Trial, options: TrialOptions, subject: Subject) -> Trial:

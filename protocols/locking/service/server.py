@@ -12,7 +12,7 @@ from typing import Any, ClassVar, Protocol
 import msgspec
 
 from ...eviction import FLOOR
-from ...node import SECOND, Context, Drain, Durable, Node, on, on_admin, on_event, on_timer
+from ...node import SECOND, Context, Drain, Durable, Node, TransferLeadership, on, on_admin, on_event, on_timer
 from ...requests import namespace
 from ...requests.namespace import Directory, ServiceCall
 from ...statemachine import Command, KeyValue
@@ -43,6 +43,9 @@ class Replica(Protocol):
 
     def drain(self, ctx: Context, request: Drain) -> None:
         """Hand the lead over."""
+
+    def transfer_leadership(self, ctx: Context, request: TransferLeadership) -> None:
+        """Hand the lead over to a named server."""
 
     def inspect(self) -> Any:
         """Its view."""
@@ -80,6 +83,11 @@ class Service(Guarded):
     def drain(self, ctx: Context, request: Drain) -> None:
         """Hand the lead over before a planned stop."""
         self.replica.drain(self.log, request)
+
+    @on_admin(TransferLeadership)
+    def transfer_leadership(self, ctx: Context, request: TransferLeadership) -> None:
+        """Hand the lead over to a named server."""
+        self.replica.transfer_leadership(self.log, request)
 
     @on_event("log", Advanced)
     def advanced(self, ctx: Context, child: str, event: Advanced) -> None:

@@ -51,6 +51,7 @@ class Client(Caller[Pending]):
         self.near = self.servers.index(home_of(ctx.id, ctx.bootstrap, self.config.home_servers))
         zone = zone_of(self.near, config.zones)
         self.local = tuple(each for at, each in enumerate(self.servers) if zone_of(at, config.zones) == zone)
+        self.remote = tuple(each for at, each in enumerate(self.servers) if zone_of(at, config.zones) != zone)
         self.early: dict[int, Pending] = {}  # writes that wait for the time of their stamps
         self.stamps = CLOCKS[config.clock](config, durable.get("clock", 0))
         self.cause = NEVER  # the newest write that it has read, if its clock goes on from there
@@ -133,15 +134,16 @@ class Client(Caller[Pending]):
         ctx.send(server, call.message)
 
     def _coordinators(self, ctx: Context, message: Get | Put) -> tuple[str, ...]:
-        """The servers in the order of ``routing``. A local level counts the replicas in its coordinator's zone."""
+        """The servers in the order of ``routing``. Except with ``any`` and ``outside``, other zones come last."""
         routing, at_random = self.config.routing, self.retry_policy.at_random
-        local = message.level.startswith("LOCAL_") and routing != "any"
-        if routing in ("random", "any"):
-            return at_random(ctx.rng, self.local if local else self.servers)
+        if routing == "any":
+            return at_random(ctx.rng, self.servers)
+        if routing == "random":
+            return (*at_random(ctx.rng, self.local), *(at_random(ctx.rng, self.remote) if self.remote else ()))
         order = in_turn(self.servers, self.near) if routing == "near" else self.ring.preference(message.key)
         if routing == "outside":
             return (*at_random(ctx.rng, order[self.n :]), *order[: self.n])
-        return tuple(sorted(order, key=lambda each: each not in self.local)) if local else order
+        return tuple(sorted(order, key=self.remote.__contains__)) if self.remote else order
 
     # --- answers -----------------------------------------------------------------------------------------------------
 

@@ -9,7 +9,7 @@ import msgspec
 from ...membership.heartbeat.config import DetectorConfig
 from ...membership.heartbeat.phi import timeout_exponential
 from ...node import SECOND
-from ...parameters import Homes, Seed
+from ...parameters import Homes, Seed, Zones
 from . import levels
 
 Conflict = Literal["lww", "vv", "dvv"]
@@ -32,7 +32,8 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         token_seed: selects the random tokens; another number gives another ring. With per-trial, it is the trial's
             seed. That is the default in a sweep or a study without a script.
         zones: zone of each server in the order of their numbers; the list repeats if it is shorter. Every zone needs a
-            server. Empty means no zones.
+            server. Empty means no zones. On a network with regions, the default is the regions, and names that would
+            cut across them are dealt out to the regions instead.
         conflict: how conflicting writes are resolved: lww (last write wins), vv or dvv (both are kept as siblings).
         read_repair: what a read does about stale replicas. none: nothing. background: it updates them without waiting.
             blocking: it waits until as many replicas as its level requires have the value, so a later read finds it too
@@ -81,7 +82,7 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
 
     replicas: int = REPLICAS
     vnodes: int = 16
-    zones: tuple[str, ...] = ()
+    zones: Zones = ()
     conflict: Conflict = "lww"
     read_repair: Repair = "blocking"
     read_from: Literal["all", "quorum"] = "all"
@@ -190,9 +191,9 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
             LOCAL_ONE, LOCAL_QUORUM or EACH_QUORUM. Writes also accept ANY, for which a hint is enough.
         sessions: whether a client carries session tokens, so that it reads its own writes and never an older version
             than it has read.
-        routing: which server a client asks first: random (at a LOCAL level, within the zone of its home server), any (a
-            random server of any zone, at every level), token (a replica of the key), outside (a server that is not a
-            replica), or near (its home server).
+        routing: which server a client asks first: random (one in the zone of its home server), any (a random server of
+            any zone), token (the first server of that zone in the ring order of the key), outside (a server that is
+            not a replica), or near (its home server).
         grain_s: resolution of a client's wall-clock timestamps, in seconds (with lww).
         deletes: share of a client's writes that are turned into deletes, in any workload.
         cart: whether a key holds a set, as in Dynamo's shopping cart (section 4.4). A write adds its value to the set
@@ -211,7 +212,7 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
 
     replicas: int = REPLICAS
     vnodes: int = 16
-    zones: tuple[str, ...] = ()
+    zones: Zones = ()
     conflict: Conflict = "lww"
     read_level: str = "QUORUM"
     write_level: str = "QUORUM"

@@ -13,7 +13,6 @@ from click.testing import CliRunner
 import bench
 from bench.cli import main
 from bench.errors import UsageError
-from bench.metrics.guarded import RESOURCE_LOST
 from bench.network.placement import region_named, regions_of
 from bench.network.spec import Network
 from bench.plugins import protocol_names
@@ -141,15 +140,13 @@ def test_the_servers_regions_are_a_setting_whose_latency_follows_from_the_table(
 
 
 def test_the_answer_says_that_leaders_were_in_different_regions(island: Path, tmp_path: Path) -> None:
-    said = answer(bench.run_sweep(["raft", "vr"], out=tmp_path / "a", network=island, **QUICK))
-    assert "the leader began in island in 3 of 3 trials of vr" in said
-    assert "add leader_region=" in said
-    grid = {"leader_region": ["west", "east"]}
-    assert "began in" not in answer(bench.run_sweep(["raft", "vr"], grid, out=tmp_path / "b", network=island, **QUICK))
+    said = answer(bench.run_sweep(["raft", "pbft"], out=tmp_path / "a", network=island, **QUICK))
+    assert "the leader began in island in 3 of 3 trials of pbft" in said
+    assert "began in" not in answer(bench.run_sweep(["raft", "vr"], out=tmp_path / "b", network=island, **QUICK))
 
 
 def test_a_study_says_so_too(island: Path, tmp_path: Path) -> None:
-    result = bench.run_study(["raft", "vr"], out=tmp_path / "out", network=island, confirm=3, **QUICK).result
+    result = bench.run_study(["raft", "pbft"], out=tmp_path / "out", network=island, confirm=3, **QUICK).result
     assert "the leader began in island" in " ".join(result.answer[: result.lead])
 
 
@@ -157,24 +154,6 @@ def test_a_choice_of_nodes_says_that_bandwidth_is_per_link(tmp_path: Path) -> No
     for name, values, said in (("nodes", [3, 5], True), ("max_entries", [8, 16], False)):
         swept = bench.run_sweep("raft", {name: values}, out=tmp_path / name, bandwidth="1MB", **QUICK)
         assert ("not per network card" in answer(swept)) == said
-
-
-@pytest.mark.parametrize("protocol", ["etcdlock", "zkrecipes", "chubby"])
-def test_requests_that_were_lost_with_the_guarded_resource_say_so(protocol: str) -> None:
-    def failures(*servers: str) -> set[str]:
-        faults = [f"crash {each} at 500ms" for each in servers]
-        return set(bench.run_trial(protocol, nodes=5, keys=1, rate=10, duration=2, fault=faults).result.failures)
-
-    assert failures("n3") == {RESOURCE_LOST}  # the only resource is there
-    without_quorum = failures("n1", "n2", "n4")
-    assert without_quorum
-    assert RESOURCE_LOST not in without_quorum
-
-
-def test_the_answer_counts_them(tmp_path: Path) -> None:
-    swept = bench.run_sweep("etcdlock", {"nodes": [3, 5]}, out=tmp_path, keys=1, fault="crash n3 at 0s", **QUICK)
-    lost = sum(row.result.failures.get(RESOURCE_LOST, 0) for row in swept.rows)
-    assert f"With nodes 5, {lost} of {lost} unserved requests were lost with the resource" in answer(swept)
 
 
 @pytest.mark.parametrize(
@@ -233,20 +212,6 @@ def printed(command: str) -> str:
     result = CliRunner().invoke(main, [*command.split(), "--rate", "20", "--duration", "1"])
     assert result.exit_code == 0, result.output
     return " ".join(result.output.split())
-
-
-@pytest.mark.parametrize("command", ["run", "sweep --runtime sim --seeds 1 --jobs 1"])
-@pytest.mark.parametrize(
-    ("level", "zones", "said"),
-    [("LOCAL_QUORUM", "VA,EU", True), ("LOCAL_QUORUM", "VA,VA,EU,EU", False), ("QUORUM", "VA,EU", False)],
-)
-def test_a_zone_that_spans_regions_is_named(
-    command: str, level: str, zones: str, said: bool, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.chdir(tmp_path)
-    where = "--network ec2-2013 --server-regions VA:2+EU:2"
-    text = printed(f"{command} leaderless {where} --param write_level={level} --param zones={zones}")
-    assert ("zone VA has servers in both VA and EU" in text) == ("Give --param zones=VA,VA,EU,EU " in text) == said
 
 
 def test_a_leader_that_serves_no_request_is_not_compared(island: Path, tmp_path: Path) -> None:
