@@ -63,6 +63,7 @@ family = Family(
     all_to_all=True,
     ready=SETTLED,
     stated=stated,
+    turn_trips=8.0,  # a producer has one transaction open at a time, and processors of one partition fence each other
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

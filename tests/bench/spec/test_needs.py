@@ -1,0 +1,145 @@
+"""The needs of a cell follow from declarations by arithmetic, and the default trial with a crash is usable."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import Any
+
+import msgspec
+import pytest
+
+import bench
+from bench.metrics.sustained import why_not_sustained
+from bench.plugins import protocol_names
+from bench.report.sentences.schedule import remarks
+from bench.spec.deriving import Aim, derive
+from bench.spec.needs import Needs, needs_of
+from bench.subject import subject_of
+from bench.trial import Trial
+from bench.trial.derived import Derived
+from bench.trial.params import build_configs
+from protocols.null import family as null
+
+REPRESENTATIVES = ("raft", "commit", "etcdlock", "swim")
+
+
+def needs(protocol: Any, latency: str = "0ms", **options: Any) -> Needs:
+    return needs_of(bench.make_trial(protocol, latency=latency, **options))
+
+
+@pytest.mark.parametrize(
+    ("protocol", "options", "failover_s"),
+    [
+        ("raft", {}, 2 * 0.3),
+        ("raft", {"latency": "40ms"}, 2 * 0.3 + 5 * 0.08),
+        ("raft", {"param": {"election_timeout_s": (3.0, 6.0)}}, 2 * 6),
+        ("raft", {"param": {"retry_s": 3.0}}, 2 * 0.3 + 3),
+        ("abd", {"latency": "40ms"}, 0),
+        ("setnx", {"param": {"ttl_s": 10.0}}, 2 * 10),
+        ("outbox", {"param": {"poll_s": 7.0}}, 7),
+        ("primary", {"param": {"preset": "mongodb", "w": 1}}, 1.15 * 10 + 10 + 2 * 2),
+        ("primary", {"param": {"preset": "patroni"}}, 1.01 * 30 + 2 + 2 * 2),
+        ("swim", {"nodes": 8}, (4 + 3) * 1 + 4 * 1),
+        ("leaderless", {"param": {"anti_entropy_s": "600s"}}, 2 * 0.25),
+        ("pysyncobj", {"param": {"election_timeout_s": 4.0}}, 2 * 4),
+    ],
+)
+def test_the_failover_follows_from_the_parameters(protocol: str, options: dict[str, Any], failover_s: float) -> None:
+    assert needs(protocol, **options).failover_s == pytest.approx(failover_s)
+
+
+@pytest.mark.parametrize(
+    ("protocol", "options", "rate"),
+    [
+        ("raft", {"latency": "40ms"}, 2000),
+        ("raft", {"param": {"election_timeout_s": (5.0, 10.0)}}, 2000 / 20),
+        ("raft", {"nodes": 100}, 10_000 / 100),
+        ("raft", {"nodes": 400}, 50),
+        ("raft", {"value_bytes": 1_000_000, "nodes": 5}, 20 / 5),
+        ("raft", {"value_bytes": 800, "nodes": 5, "bandwidth": 100_000}, 0.5 * 100_000 / (5 * 1000)),
+        ("ring", {"param": {"work_s": 0.01}}, 0.5 / 0.01),
+        ("setnx", {"latency": "40ms"}, 0.5 * 16 / (6 * 0.08)),
+        ("setnx", {"latency": "40ms", "keys": 1}, 0.5 / (6 * 0.08)),
+        ("setnx", {"latency": "40ms", "loss": 0.05}, 0.5 * 16 / (6 * (0.08 + 2 * 0.05 * 0.2))),
+        ("setnx", {"param": {"work_s": 0.1}}, 0.5 * 16 / 0.1),
+        ("percolator", {"latency": "40ms"}, 0.5 * 16 / (16 * 0.08)),
+        ("etcd", {}, 100),
+        ("etcd", {"param": {"election_timeout_s": 5.0}}, 300 / 10),
+    ],
+)
+def test_the_rate_saturates_nothing(protocol: str, options: dict[str, Any], rate: float) -> None:
+    assert needs(protocol, **options).rate == pytest.approx(rate)
+
+
+def test_a_users_protocol_gets_a_modest_rate_and_may_declare_its_failover() -> None:
+    class Server(null.server):  # type: ignore[name-defined,misc]
+        pass
+
+    plain = needs(replace(null, name="undeclared", server=Server))
+    slow = needs(replace(null, name="declared", server=Server, failover_s=lambda server, client, nodes: 10.0 * nodes))
+    assert (plain.failover_s, plain.rate) == (1, 100)
+    assert (slow.failover_s, slow.rate) == (30, 300 / 30)
+
+
+def test_needs_do_not_depend_on_the_duration_the_rate_the_faults_or_the_seed() -> None:
+    other = {"duration": 100, "rate": 7, "fault": "crash n1 at 1s", "seed": 9}
+    for protocol in ("tcc", "jobs", "chubby"):
+        assert needs(protocol, "1ms") == needs(protocol, "1ms", **other)
+
+
+@pytest.mark.parametrize(
+    ("protocol", "options", "keys"),
+    [
+        ("raft", {}, 16),
+        ("ring", {}, 4096),
+        ("sharded", {}, 4096),
+        ("sharded", {"nemesis": True}, 16),
+        ("leaderless", {"nodes": 5}, 16),
+        ("leaderless", {"nodes": 5, "param": {"vnodes": 200}}, 4096),
+        ("leaderless", {"nodes": 5, "param": {"vnodes": 200, "read_level": "ONE"}}, 16),
+    ],
+)
+def test_only_partitioned_data_gets_many_keys(protocol: str, options: dict[str, Any], keys: int) -> None:
+    assert bench.make_trial(protocol, **options).workload.keys == keys
+
+
+def test_one_cell_with_stale_reads_gives_all_cells_few_keys() -> None:
+    cells = [bench.make_trial("ring", param={"read_level": level}) for level in ("QUORUM", "ONE")]
+    assert [cell.workload.keys for cell in cells] == [4096, 16]
+    assert derive(cells, Aim(), Derived()).keys == 16
+
+
+def test_a_load_that_ends_before_the_failover_is_remarked_on_only_if_its_duration_was_given() -> None:
+    options = {"param": {"election_timeout_s": (2.0, 3.0)}, "rate": 20, "fault": "crash leader at 1s"}
+    given = bench.run_trial("raft", duration=2, **options).result
+    marked = msgspec.structs.replace(given.spec, derived=Derived(duration=given.spec.duration))
+    assert given.unavailable_censored
+    assert len(remarks([given])) == 1
+    assert remarks([msgspec.structs.replace(given, spec=marked)]) == []
+
+
+def crashed(protocol: str, latency: str) -> Trial:
+    """The default trial with a crash, which lasts if the protocol tolerates that."""
+    family, nodes = subject_of(protocol).family, 4 if protocol == "pbft" else 3
+    tolerated = family.tolerates(nodes)
+    if family.tolerated_crashes is not None:
+        tolerated = family.tolerated_crashes(*build_configs(family, {}, nodes), nodes)
+    fault = f"crash {'leader' if family.leader else 'n1'} at 1s{'' if tolerated else ' for 1s'}"
+    return bench.make_trial(protocol, nodes=nodes, latency=latency, fault=fault)
+
+
+@pytest.mark.parametrize("latency", ["1ms", "40ms"])
+@pytest.mark.parametrize(
+    "protocol",
+    [pytest.param(name, marks=() if name in REPRESENTATIVES else pytest.mark.long) for name in protocol_names()],
+)
+def test_the_default_trial_with_a_crash_is_neither_void_nor_overloaded_nor_too_short(
+    protocol: str, latency: str
+) -> None:
+    result = bench.run_trial(crashed(protocol, latency)).result
+    assert result.spec.workload.rate is not None
+    assert (result.trial, result.overloaded, result.unavailable_censored) == ("complete", False, False)
+    if protocol == "kafka":  # two processors of one partition fence each other by design, at any rate
+        assert all(reason.startswith("fenced") for reason in result.failures)
+    else:
+        assert why_not_sustained(result) == ""
