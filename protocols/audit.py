@@ -92,6 +92,7 @@ class Audit(NamedTuple):
         of: the only types of messages, besides the operator's, on which ``received`` does. None stands for all.
         make: what was given to :func:`each_incarnation`. The simulator does not use it.
         findings: of an audit that makes several checks; see :mod:`protocols.fused`.
+        resource: whether it looks at the node of ``Family.resource``, and at no server.
 
     For example, ``on=(Ask, "retry", REQUEST, REPLY)`` or ``of=(Appended,)``. Both only allow the simulator to save
     calls. An audit must find the same if it ignores them.
@@ -106,6 +107,7 @@ class Audit(NamedTuple):
     of: Collection[type] | None = None
     make: Make | None = None
     findings: Callable[[], list[tuple[str, str]]] | None = None
+    resource: bool = False
 
 
 Steps = Callable[[str, Any, Mapping[str, Any]], tuple[Any, str] | None]

@@ -21,6 +21,8 @@ Reads = Literal["current", "any", "opaque"]
 """What a read says about earlier writes. ``current``: it reaches a copy of every acknowledged write, so a write that it
 misses is gone. ``any``: it may reach a replica that is behind. ``opaque``: it does not return what was written, so no
 harm can be counted."""
+RESOURCE = "resource"
+"""The name of the node that runs :attr:`Family.resource`."""
 
 
 class Invariant(Protocol):
@@ -184,6 +186,9 @@ class Family:
         summary: one line.
         paper: the source it follows.
         server, client: node classes. Clients receive the workload's operations.
+        resource: the class of one more node, named ``resource``, for what the servers guard but do not hold. It gets
+            the servers' configuration, talks only to clients, and is in the first client's region. It is none of
+            ``--nodes``, and faults hit it only by name or through the nemesis.
         server_config, client_config: frozen Structs with a default for every field and a ``validate(nodes)`` method
             that raises ``ValueError`` with one sentence. Their field names are the protocol's parameters. The default
             is the type with which the node class annotates ``config``, or else no parameters.
@@ -225,8 +230,8 @@ class Family:
             ``lose-disk`` may hit one server even where ``tolerates`` is 0, and the run is judged for safety only.
         fills_without_disk: whether a server that has lost its disk keeps the buffer behind ``backpressure`` from ever
             draining. A run in which both happened owes no service afterwards, and is judged for safety only.
-        external: prefixes of stored keys that stand for storage outside the protocol, such as the resource that a lock
-            guards. A server that loses its disk keeps them.
+        external: prefixes of stored keys that stand for storage outside the protocol. A server that loses its disk
+            keeps them.
         clock_error: for protocols that assume bounded clocks: seconds by which each may be off the true time with these
             server parameters (None: by any amount). Torture trials and ``--nemesis`` stay within it.
         drift_ppm: (server config, client config) -> by how many parts per million each clock may run fast or slow with
@@ -300,6 +305,7 @@ class Family:
     # Its roles and their parameters.
     server: type[Node] = Node
     client: type[Node] = Node
+    resource: type[Node] | None = None
     server_config: type[msgspec.Struct] = Parameters
     client_config: type[msgspec.Struct] = Parameters
     default_nodes: Callable[[Any], int] = lambda config: 3
@@ -392,6 +398,11 @@ class Family:
     def has_nodes(self) -> bool:
         """Whether it has node classes. That of a real system has none, because real servers do its work."""
         return self.server is not Node
+
+    @property
+    def roles(self) -> tuple[type[Node], ...]:
+        """The classes of its nodes: the server's, the client's, and that of any resource."""
+        return (self.server, self.client) if self.resource is None else (self.server, self.client, self.resource)
 
     def own_audits(self) -> list[Audit]:
         """Fresh audits. A plug-in that replaces a role of a built-in family does not inherit those of that family,

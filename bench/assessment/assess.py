@@ -20,7 +20,6 @@ from ..history.clocks import power_lost
 from ..metrics import detection, outage, recovery, sustained, tradeoffs, troubles
 from ..metrics.fault_end import until_fault_end
 from ..metrics.fault_phases import fault_phases
-from ..metrics.guarded import lost_with_resource
 from ..metrics.histograms import histograms
 from ..metrics.latency import latencies
 from ..metrics.longest_outage import longest_outage, longest_part
@@ -210,7 +209,7 @@ def assess(
         clock=_clock_report(record),
         timeline=timeline(requests.history, end, 0.0 if gap is None else gap.unavailable),
         histograms=histograms(requests, client_regions(trial)),
-        failures=troubles.failures(requests, record.failures, lost_with_resource(requests, trial, family)),
+        failures=troubles.failures(requests, record.failures),
         slowest=troubles.slowest(requests),
         leaders=tuple(LeaderChange(at_s=seconds(at), node=node) for at, node in record.leaders),
         member_hosts={each["nodes"]: each["machine"] for each in record.workers if {"system", "machine"} <= set(each)},

@@ -113,7 +113,7 @@ class Bundle:
 
     def needs(self) -> list[str]:
         """The modules that its code imports only during a trial."""
-        nodes = [node for family in map(load, self.protocols) for node in (family.server, family.client)]
+        nodes = [node for family in map(load, self.protocols) for node in family.roles]
         checkers = [point.module for (kind, _), point in self.points.items() if kind == "checkers"]
         return [*late_imports([*map(find, self.functions), *nodes]), *checkers]
 

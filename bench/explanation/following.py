@@ -69,8 +69,9 @@ def as_simulated(trial: Trial) -> Trial:
         return trial
     faults = trial.faults
     if trial.nemesis is not None:
-        drawn = generate(trial.nemesis, trial.seed, trial.duration, server_names(trial), "ray")
-        faults += tuple(admitted(drawn, subject_of(trial.protocol).family.excludes))
+        family = subject_of(trial.protocol).family
+        drawn = generate(trial.nemesis, trial.seed, trial.duration, server_names(trial), "ray", family)
+        faults += tuple(admitted(drawn, family.excludes))
     return msgspec.structs.replace(
         trial.at_distance(0), runtime="sim", link="tcp", trace=False, faults=faults, nemesis=None
     )

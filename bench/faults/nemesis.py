@@ -8,8 +8,13 @@ from __future__ import annotations
 
 from bisect import bisect_right
 from collections.abc import Callable, Sequence
+from functools import partial
 from itertools import accumulate
 from random import Random
+
+from msgspec.structs import replace
+
+from protocols.family import RESOURCE, Family
 
 from ..errors import UsageError, unknown_name
 from ..network.latency import Constant, Exponential
@@ -295,6 +300,20 @@ have a schedule of their own: naming them does not change what happens to the se
 CLIENT_GAP = 200_000_000
 """ns: the least mean time between two faults of clients. With more faults, too few operations would end."""
 
+
+def _at_resource(kind: str, draw: _Draw, at: int) -> list[AnyFault]:
+    """A fault as a server would get it, with the resource as its target."""
+    drawn = _MAKERS[kind](draw, at)
+    return [replace(each, target=RESOURCE) for each in (drawn if isinstance(drawn, list) else [drawn]) if each]
+
+
+_OF_RESOURCE: dict[str, Callable[[_Draw, int], AnyFault | list[AnyFault] | None]] = {
+    kind: partial(_at_resource, kind)
+    for kind in ("crash", "pause", "stall", "partition", "slow-link", "lossy-link", "slow-disk", "full-disk")
+}
+RESOURCE_GAP = 3
+"""The resource has a schedule of its own, with a mean gap that is so many times that of all servers together."""
+
 KINDS: tuple[str, ...] = tuple(_MAKERS)
 """What a nemesis can draw. ``membership`` is in no general set: few protocols change theirs. ``zone-loss`` names a part
 of one cluster: it is scheduled by hand."""
@@ -318,7 +337,9 @@ def check_kinds(kinds: Sequence[str], runtime: str) -> None:
             raise UsageError(f"fault kind {kind!r} exists in the simulator only: use --runtime sim")
 
 
-def generate(nemesis: Nemesis, seed: int, duration: int, servers: Sequence[str], runtime: str) -> tuple[AnyFault, ...]:
+def generate(
+    nemesis: Nemesis, seed: int, duration: int, servers: Sequence[str], runtime: str, family: Family | None = None
+) -> tuple[AnyFault, ...]:
     """The faults of one trial, in order of time; each is over by ``duration``.
 
     Args:
@@ -327,6 +348,7 @@ def generate(nemesis: Nemesis, seed: int, duration: int, servers: Sequence[str],
         duration: ns of load.
         servers: names.
         runtime: whose general set to draw from if the nemesis names no kinds.
+        family: the protocol, whose resource is hit too if it has one.
 
     Raises:
         UsageError: a kind that does not exist, or not in that runtime.
@@ -337,6 +359,7 @@ def generate(nemesis: Nemesis, seed: int, duration: int, servers: Sequence[str],
     for makers, stream, interval in (
         (_MAKERS, f"{seed}", nemesis.interval),
         (_OF_CLIENTS, f"{seed}/clients", max(nemesis.interval, CLIENT_GAP)),
+        (_OF_RESOURCE if family and family.resource else {}, f"{seed}/resource", RESOURCE_GAP * nemesis.interval),
     ):
         choices = tuple((kind, weight) for kind, weight in weights.items() if kind in makers)
         draw = _Draw(stream, nemesis, duration, servers, runtime, tuple(weights))

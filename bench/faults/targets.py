@@ -7,6 +7,8 @@ from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from random import Random
 
+from protocols.family import RESOURCE
+
 from ..errors import UsageError, unknown_name
 from ..network.spec import Network
 from .spec import Cut, LossyLink, Membership, Partition, Reach, SlowLink
@@ -75,7 +77,7 @@ def is_links(target: str) -> bool:
         return ":" in second
     if _NAME.fullmatch(first) or _NAME.fullmatch(second):
         return True
-    return all(end in WORDS or follower_number(end) or ":" in end for end in (first, second))
+    return all(end in (*WORDS, RESOURCE) or follower_number(end) or ":" in end for end in (first, second))
 
 
 def words_of(fault: object) -> list[str]:
@@ -218,6 +220,8 @@ def resolve(
             followers=followers,
         )
         return tuple(sorted(shares(server)))
+    if target == RESOURCE:
+        return (target,)
     names = sorted(servers)
     alive = [name for name in names if name in up] or names
     if follower_number(target) and target not in names:
@@ -287,6 +291,8 @@ def degraded_links(
     reach: Reach, target: Sequence[str], servers: Sequence[str], clients: Sequence[str], rng: Random
 ) -> list[tuple[str, str]]:
     """The directed links that a slow or lossy link of these nodes hits. ``reach`` is from :func:`reach_of`."""
+    if RESOURCE in target:
+        return links_of(target, target, clients)
     hit = clients if reach == "all" else _coin(clients, rng) if reach == "random" else ()
     return links_of(target, servers, hit)
 
@@ -298,6 +304,8 @@ def partition_links(
 
     ``reach`` is from :func:`reach_of`, and the other arguments are as for :func:`partition_groups`.
     """
+    if RESOURCE in target:  # its only links are those to clients
+        return sorted(link for link in links_of(target, target, clients) if shape != "one-way" or link[1] == RESOURCE)
     hit = [name for name in clients if reach != "connected" or name in target]
     return sorted(partition_groups(shape, target, servers, hit, rng, divided=reach != "all"))
 
@@ -306,7 +314,7 @@ def clients_cut_off(cut: Iterable[tuple[str, str]], target: Collection[str], ser
     """How many clients have lost most of the servers. Of two equal sides, that of the target is the one cut off."""
     known = set(servers)
     lost: defaultdict[str, set[str]] = defaultdict(set)
-    for source, destination in cut:
+    for source, destination in (link for link in cut if RESOURCE not in link):
         if source not in known:
             lost[source].add(destination)
         elif destination not in known:

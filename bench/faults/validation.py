@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Collection, Sequence
 
+from protocols.family import RESOURCE
+
 from ..errors import UsageError
 from .notation import format_fault
 from .spec import (
@@ -15,6 +17,7 @@ from .spec import (
     Depose,
     Idle,
     LoadChange,
+    LoseDisk,
     LossyLink,
     Membership,
     PowerLoss,
@@ -50,8 +53,10 @@ def validate_target(
                 check_target(end, servers, names, zones, roles)
         elif not isinstance(fault, CrashAtWrite | PowerLoss | RollingRestart | RetryStorm | Idle | Depose | LoadChange):
             check_target(fault.target, servers, names, zones, roles)
-        if isinstance(fault, Byzantine) and fault.target in ("clients", "client", *names):
+        if isinstance(fault, Byzantine) and fault.target in ("clients", "client", RESOURCE, *names):
             raise UsageError("only servers lie")
+        if isinstance(fault, LoseDisk) and fault.target == RESOURCE:
+            raise UsageError("the resource cannot lose its disk, because no lock could make up for that")
         if isinstance(fault, SlowLink | LossyLink) and fault.clients != "connected" and named_links(fault):
             raise UsageError(f"'clients {fault.clients}' does not go with named links: name those too, as n1-clients")
         if isinstance(fault, Membership) and fault.node not in servers:

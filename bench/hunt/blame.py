@@ -74,8 +74,9 @@ def _schedule(trial: Trial) -> tuple[AnyFault, ...]:
     if trial.nemesis is None:
         return trial.faults
     servers = [f"n{number + 1}" for number in range(trial.nodes)]
-    drawn = generate(trial.nemesis, trial.seed, trial.duration, servers, "sim")
-    return (*trial.faults, *admitted(drawn, subject_of(trial.protocol).family.excludes))
+    family = subject_of(trial.protocol).family
+    drawn = generate(trial.nemesis, trial.seed, trial.duration, servers, "sim", family)
+    return (*trial.faults, *admitted(drawn, family.excludes))
 
 
 def _passes(trial: Trial) -> bool:

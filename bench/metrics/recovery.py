@@ -10,6 +10,8 @@ from typing import TYPE_CHECKING
 import numpy as np
 from numpy.typing import NDArray
 
+from protocols.family import RESOURCE
+
 from ..errors import UsageError
 from ..faults.notation import parse_fault
 from ..faults.spec import DrainRestart, FaultRecord, Partition, RollingRestart
@@ -116,7 +118,8 @@ def cannot_lead(leader: str, servers: int, faults: Iterable[FaultRecord], at: in
             lost.update(node for link in fault.links if leader in link for node in link if node != leader)
         elif fault.kind in DISABLING:
             lost.update(fault.targets)
-    return leader in lost or servers - sum(not node.startswith("c") for node in lost) < (quorum or servers // 2 + 1)
+    down = sum(not node.startswith("c") and node != RESOURCE for node in lost)
+    return leader in lost or servers - down < (quorum or servers // 2 + 1)
 
 
 def _deposing_cuts(faults: Iterable[FaultRecord], leaders: Sequence[tuple[int, str]], servers: int) -> list[Silencing]:

@@ -27,22 +27,16 @@ NO_REASON = "the client gave no reason"
 OTHER_REASONS = "other reasons"
 
 
-def failures(
-    requests: Requests, reasons: Mapping[str, Sequence[int]], causes: Mapping[str, NDArray[np.bool_]] | None = None
-) -> dict[str, int]:
+def failures(requests: Requests, reasons: Mapping[str, Sequence[int]]) -> dict[str, int]:
     """The operations that ``Result.operations`` counts as ``fail`` or ``info``, by reason, the most frequent first.
 
-    ``reasons`` has, for each reason that clients gave, the times at which their operations ended. ``causes`` has
-    the operations of each reason that clients cannot know. It replaces theirs.
+    ``reasons`` has, for each reason that clients gave, the times at which their operations ended.
     """
     history, due = requests.history, requests.due
     unserved = due & ~requests.served
     if not unserved.any():
         return {}
     counts: Counter[str] = Counter()
-    for cause, affected in (causes or {}).items():
-        counts[cause] = int(np.count_nonzero(unserved & due & affected))
-        due = due & ~affected
     failed = np.flatnonzero(~requests.served & (history.completed < NEVER))
     failed = failed[np.argsort(history.completed[failed])]
     if len(failed) and any(len(times) for times in reasons.values()):

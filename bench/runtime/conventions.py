@@ -50,7 +50,7 @@ def check_family(family: Family, *, decoding: bool = True) -> None:
 
 def undecodable(family: Family) -> list[str]:
     """A sentence for each role that declares a type which only the simulator can use."""
-    found = (_undecodable(role) for role in (family.server, family.client))  # type: ignore[arg-type]  # unhashable to mypy
+    found = (_undecodable(role) for role in family.roles)  # type: ignore[arg-type]  # unhashable to mypy
     return list(filter(None, found))
 
 

@@ -201,7 +201,7 @@ class Subject(ABC):
         """The processes for which a live trial needs CPUs of a cluster."""
         from ..runtime.ray.driver.placements import demand_of
 
-        return demand_of(trial)
+        return demand_of(trial, self.family)
 
     # --- running it --------------------------------------------------------------------------------------------------
 

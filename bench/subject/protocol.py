@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import msgspec
 
-from protocols.family import Family
+from protocols.family import RESOURCE, Family
 
 from ..bundle import families
 from ..faults.notation import format_fault
@@ -32,6 +32,10 @@ class Protocol(Subject):
     def _check_code(self, trial: Trial) -> None:
         if is_users(self.family) or self.name in families.FILES:
             check_family(self.family, decoding=trial.runtime != "sim" or trial.codec)
+
+    def roles(self, trial: Trial) -> tuple[str, ...]:
+        """Its resource, if it has one."""
+        return () if self.family.resource is None else (RESOURCE,)
 
     def run(self, trial: Trial, prepared: Prepared, means: Means) -> Ran:
         """Simulate the trial, or run it on actors."""

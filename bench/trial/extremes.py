@@ -13,7 +13,7 @@ from typing import Any, NamedTuple
 
 from msgspec.structs import replace
 
-from protocols.family import Family
+from protocols.family import RESOURCE, Family
 from protocols.node import MILLISECOND as MS
 from protocols.node import SECOND
 
@@ -281,7 +281,11 @@ def with_extremes(trial: Trial, names: Collection[str], fixed: Collection[str] =
             if changed is not trial:
                 enabled.difference_update(extreme.displaces)
             trial = replace(changed, **given)
-    return trial
+    if family.resource is None or "faults" in fixed:
+        return trial
+    # Late and duplicated messages test the resource's fence and deduplication too.
+    of_links = (each for each in trial.faults if isinstance(each, SlowLink | LossyLink) and each.target == "servers")
+    return _with(trial, *(replace(each, target=RESOURCE) for each in of_links))
 
 
 def extremes_named(given: Iterable[str]) -> tuple[str, ...]:

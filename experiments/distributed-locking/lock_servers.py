@@ -48,20 +48,21 @@ TROUBLES = {
     "stalls": [f"stall c{turn % 3 + 1} at {1 + 2 * turn}s for 1500ms" for turn in range(12)],
     "restarts": [f"crash n{turn % 2 + 1} at {turn + 1}s for 1ms" for turn in range(24)],
     "outage": ["crash n1 at 10s for 5s"],
-    "resource-outage": ["crash n3 at 10s for 5s"],
+    "resource-outage": ["crash {resource} at 10s for 5s"],
 }
 
 
 def trial(way: str, trouble: str) -> Trial:
     """Half a minute of a closed loop."""
     protocol, params = WAYS[way]
+    resource = "n3" if protocol == "lockless" else "resource"  # without a lock, a server stores the key
     return Trial(
         protocol=protocol,
         nodes=5,
         duration=nanoseconds(30),
         network=Network(latency=Lognormal(nanoseconds(0.0005), 0.2), fifo=True),
         params=params | {"work_s": 0.2, "operation_timeout_s": 60.0},
-        faults=tuple(map(parse_fault, TROUBLES[trouble])),
+        faults=tuple(parse_fault(each.format(resource=resource)) for each in TROUBLES[trouble]),
         workload=Workload(clients=3, keys=1),
     )
 

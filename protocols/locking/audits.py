@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable
 from typing import Any
 
 from ..audit import Audit, Servers, Turn, each_incarnation, persisted
@@ -21,7 +21,7 @@ def resource_on_disk(ctx: Context, node: Guarded) -> dict[str, Any]:
 
 
 class AppliedOnce:
-    """A server applies the changes of a session in order and once each, also after it has evicted the session."""
+    """The resource applies the changes of a session in order and once each, also after it has evicted the session."""
 
     def __init__(self, node: Guarded) -> None:
         self.node = node
@@ -134,17 +134,17 @@ DRIFT_MARGIN = Audit("drift_margin", _leaves_margin, clients=True)
 """For clients with a ``drift_factor``."""
 
 
-def audits(
-    on_disk: Callable[[Context, Any], Mapping[str, Any]] = resource_on_disk,
-    needs: Callable[[str], Iterable[str]] = lambda lock: (lock,),
-) -> list[Audit]:
+def audits(needs: Callable[[str], Iterable[str]] = lambda lock: (lock,)) -> list[Audit]:
     """A fresh set for one run. ``needs`` gives the locks that a write of a resource requires."""
-    return [
-        persisted(on_disk),
+    of_resource = [
+        persisted(resource_on_disk)._replace(name="resource_is_persisted"),
         bounded(lambda node: {"sessions": (max(len(node.done), len(node.table.kept)), 2 * node.table.bound)}),
-        # A crash may take back what nobody was told yet, so each incarnation of a server gets new checks.
+        # A crash may take back what nobody was told yet, so each incarnation gets new checks.
         each_incarnation("applied_once", AppliedOnce),
         each_incarnation("fences_rise", FencesRise),
+    ]
+    return [
+        *(each._replace(resource=True) for each in of_resource),
         writes_while_held(needs),
         each_incarnation("outcomes_follow_answers", Endings, clients=True),
     ]

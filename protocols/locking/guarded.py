@@ -1,4 +1,4 @@
-"""What a lock guards: a value on one server, which may refuse a token older than one that it has seen.
+"""What a lock guards: a value on a node of its own, which may refuse a token older than one that it has seen.
 
 The check of the token and the write are one turn: were they two, another write could come between them.
 """
@@ -82,17 +82,8 @@ def _number(lock: str) -> int:
     return int("".join(each for each in lock if each.isdigit()) or "0")
 
 
-def guarding(lock: str, servers: Sequence[str]) -> str:
-    """The server that has what the lock guards: if there are several, another one than the lock's own.
-
-    >>> guarding("k0", ["n1", "n2", "n3"]), guarding("k0", ["n1", "n2", "n3", "n4", "n5"])
-    ('n2', 'n3')
-    """
-    return servers[(place(lock, servers) + len(servers) // 2) % len(servers)]
-
-
 class Guarded(Node):
-    """A server with guarded values, which outlive any crash; its configuration says whether it checks tokens."""
+    """The node with the guarded values, which outlive any crash. The servers' ``fence`` makes it check tokens."""
 
     messages: ClassVar[Any] = Look | Change
     stored: ClassVar[Mapping[str, Any]] = MappingProxyType({"value:": Kept, "done:": Changed, **SessionTable.STORED})
@@ -101,7 +92,7 @@ class Guarded(Node):
         """Find what is on disk."""
         self.values: dict[str, Kept] = _found(durable, "value:")
         self.done: dict[str, Changed] = _found(durable, "done:")
-        # A subclass may have a configuration of its own, without this parameter.
+        # A plug-in's servers may have a configuration without this parameter.
         self.table = SessionTable(durable, getattr(self.config, "max_sessions", MAX_SESSIONS))
 
     @on(Look)

@@ -12,12 +12,13 @@ import msgspec
 
 from ..caller import Call, Caller
 from ..events import Granted, Released, Renewed
+from ..family import RESOURCE
 from ..node import SECOND, Context, Durable, Fail, Info, Ok, Outcome, on, on_request, on_timer
 from ..partitioning.ring import natural
 from ..requests import Inspect, Update
 from ..retry_policy import RetryPolicy
 from ..sessions import Evicted, Stamps
-from .guarded import Change, Changed, Look, Looked, guarding
+from .guarded import Change, Changed, Look, Looked
 
 
 class HolderConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
@@ -172,7 +173,7 @@ class Holder(Caller[Step]):
             if task.stage == "reading"
             else Change(task.lock, self.session, task.number, task.token, task.value, task.stamp)
         )
-        self._step(ctx, task, message, (guarding(task.lock, self.servers),))
+        self._step(ctx, task, message, (RESOURCE,))
 
     def _step(self, ctx: Context, task: Task, message: Any, servers: tuple[str, ...]) -> None:
         """A step that begins at the task's deadline still has the time for one answer."""
@@ -276,4 +277,4 @@ class Holder(Caller[Step]):
     def inspection(self, ctx: Context, operation: int, request: Inspect) -> None:
         """Read what a lock guards, under a negative number, which no attempt at an update has."""
         look = Look(request.key, -operation)
-        self._call(ctx, -operation, Step(operation, look, (guarding(request.key, self.servers),)))
+        self._call(ctx, -operation, Step(operation, look, (RESOURCE,)))

@@ -17,7 +17,6 @@ import numpy as np
 
 from bench.errors import UsageError
 from bench.metrics.catalog import BACK_TO_NORMAL, LONGEST_OUTAGE, OUTAGE, RANGES, THROUGHPUT, UNSERVED
-from bench.metrics.guarded import RESOURCE_LOST
 from protocols.registry import load
 
 from .draws import FAULTS, Draw, Seen, parameters, quantile, scaled
@@ -219,9 +218,8 @@ def a_dead_follower_is_tolerated(draw: Draw) -> Checks:
     calm, family = draw.run(), load(draw.options["protocol"])
     if family.leader and family.tolerates(5) and calm[OUTAGE] < 0.2 and not calm["overloaded"]:
         trial = draw.run(nodes=5, fault="crash follower at 1s")
-        if RESOURCE_LOST not in trial.result.failures:
-            found = trial[OUTAGE], trial[UNSERVED]
-            yield Check("follower", found[0] < 1 and found[1] < calm[UNSERVED] + 0.05, trial, found)
+        found = trial[OUTAGE], trial[UNSERVED]
+        yield Check("follower", found[0] < 1 and found[1] < calm[UNSERVED] + 0.05, trial, found)
 
 
 def a_longer_load_changes_little(draw: Draw) -> Checks:

@@ -17,7 +17,7 @@ import time
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from protocols.family import Family
+from protocols.family import RESOURCE, Family
 from protocols.node import Node
 
 from ...checkers.registry import checks_for
@@ -85,6 +85,8 @@ class Explorer:
                 for number in range(scope.clients)
             ),
         ]
+        if family.resource is not None:
+            self.nodes.append(NodeStates(RESOURCE, make(family.resource, server_config), bootstrap, views, chance))
         self._index = {node.name: index for index, node in enumerate(self.nodes)}
         models = family.models(server_config, client_config, scope.nodes) if scope.operations else ()
         self._locals = Numbers()

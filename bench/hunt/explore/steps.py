@@ -16,7 +16,7 @@ from typing import Any
 
 import msgspec
 
-from protocols.family import Family, Invariant
+from protocols.family import RESOURCE, Family, Invariant
 from protocols.node import Node, Ok, Outcome
 from protocols.requests import Cas, Read, Write
 
@@ -133,6 +133,8 @@ class Cluster:
         for number in range(clients):
             name = f"c{number + 1}"
             self.machines[name] = Machine(name, make(family.client, client_config), bootstrap, rng_of)
+        if family.resource is not None:
+            self.machines[RESOURCE] = Machine(RESOURCE, make(family.resource, server_config), bootstrap, rng_of)
         self._flights: dict[tuple[str, str, str], list[Flight]] = {}  # (source, target, type)
         self._past: dict[tuple[str, str, str], list[Flight]] = {}  # delivered, and may be again
         self.invariants: list[Invariant] = family.invariants() if invariants else []

@@ -97,7 +97,7 @@ def _reachable(protocol: str) -> tuple[dict[tuple[str, int], Function], list[str
 def own_packages(protocol: str) -> set[str]:
     """The top-level packages or modules that hold the protocol's own code."""
     family = subject_of(protocol).family
-    roles = {_top(role.__module__) for role in (family.server, family.client)}
+    roles = {_top(role.__module__) for role in family.roles}
     return {_top(MODULES[protocol])} | (roles - {"protocols"})
 
 
@@ -141,7 +141,7 @@ class _CallGraph:
         self.supers: set[tuple[str, str]] = set()  # (calling class, attribute) of each super().attribute
         self.dynamic: set[str] = set()  # classes that call getattr(self, ...), and so may call any of their methods
         self.seen: dict[int, object] = {}  # holds the objects, so that no id is used twice
-        self.follow([(each.server, each.client, each.server_config, each.client_config) for each in families])
+        self.follow([(*each.roles, each.server_config, each.client_config) for each in families])
         size = 0
         while size != len(self.seen):
             size = len(self.seen)

@@ -10,7 +10,6 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 
-from ...metrics.guarded import RESOURCE_LOST
 from ...network.placement import regions_of
 from ...stats.wording import quoted
 from ...summary import Group
@@ -126,23 +125,6 @@ def _shared_cores(compared: Compared) -> Iterator[str]:
         )
 
 
-# --- locks ----------------------------------------------------------------------------------------------------------
-
-
-def _guarded_resource(compared: Compared) -> Iterator[str]:
-    """Of the cell that lost the most requests in this way."""
-
-    def lost(group: Group) -> int:
-        return sum(each.failures.get(RESOURCE_LOST, 0) for each in group.counted)
-
-    if lost(worst := max(compared.groups, key=lost)):
-        unserved = sum(sum(each.failures.values()) for each in worst.counted)
-        yield (
-            f"With {quoted(worst.name)}, {lost(worst):,} of {plural(unserved, 'unserved request')} were lost with the "
-            "resource that their lock guards, which these trials keep on one of the lock servers."
-        )
-
-
 # --- links ----------------------------------------------------------------------------------------------------------
 
 
@@ -165,6 +147,5 @@ RULES: tuple[Callable[[Compared], Iterable[str]], ...] = (
     _part_of_a_log,
     _leaders,
     _shared_cores,
-    _guarded_resource,
     _bandwidth,
 )

@@ -7,6 +7,7 @@ from typing import Any
 
 from protocols.audit import NO_STEP, OPERATOR, OTHER, REPLY, Audit, Servers, Turn
 from protocols.audit import REQUEST as REQUESTED
+from protocols.family import RESOURCE
 from protocols.fused import IMPOSSIBLE
 
 from .. import root
@@ -15,6 +16,7 @@ from .machine import ADMIN, MESSAGE, REQUEST, SYNCED, TIMER, WORK, Machine
 
 BOOT, ORDER = "(boot)", "(order)"
 """The causes of an incarnation's first turn and of a request of the operator. Every audit sees these turns."""
+SERVER, CLIENT = "server", "client"
 
 Due = tuple[Audit, Callable[..., str | None] | None, bool]
 """An audit, its ``received`` if that is to be called, and whether its ``step`` is called even without a reply."""
@@ -28,7 +30,7 @@ class Auditor:
     def __init__(self, servers: Servers, found: Callable[[str, str, str], None]) -> None:
         self.audits: list[Audit] = []
         self._servers, self._found = servers, found
-        self._due: dict[tuple[bool, Any], list[Due]] = {}  # by role and cause
+        self._due: dict[tuple[str, Any], list[Due]] = {}  # by role and cause
 
     def use(self, audits: Sequence[Audit]) -> None:
         """Make exactly these audits from now on."""
@@ -38,8 +40,9 @@ class Auditor:
     def check(self, machine: Machine, ctx: Engine, kind: int, a: Any, b: Any) -> None:
         """Audit the turn that has just ended. ``kind``, ``a`` and ``b`` are its entry in the machine's inbox."""
         cause = type(b) if kind == MESSAGE else _cause(kind, a)
-        if (due := self._due.get((machine.is_server, cause))) is None:
-            due = self._due[machine.is_server, cause] = self._concerned(machine.is_server, cause)
+        role = SERVER if machine.is_server else RESOURCE if machine.name == RESOURCE else CLIENT
+        if (due := self._due.get((role, cause))) is None:
+            due = self._due[role, cause] = self._concerned(role, cause)
         if due:
             turn = _turn(machine, ctx, kind, cause, a, b)
             source, message = (a, b) if kind == MESSAGE else (OPERATOR, a)
@@ -56,13 +59,14 @@ class Auditor:
         if ctx.held:  # or a later turn would be shown the effects of this one
             machine.shown = ctx.held[-1]
 
-    def _concerned(self, server: bool, cause: Any) -> list[Due]:
+    def _concerned(self, role: str, cause: Any) -> list[Due]:
         due = []
         for audit in self.audits:
             receives = cause == ORDER or (isinstance(cause, type) and (audit.of is None or cause in audit.of))
             received = audit.received if receives else None
             steps = audit.step is not NO_STEP and (audit.on is None or cause in (BOOT, ORDER, *audit.on))
-            if audit.clients != server and (received or steps or REPLY in (audit.on or ())):
+            audited = RESOURCE if audit.resource else CLIENT if audit.clients else SERVER
+            if audited == role and (received or steps or REPLY in (audit.on or ())):
                 due.append((audit, received, steps))
         return due
 

@@ -6,7 +6,7 @@ from bisect import insort
 from collections import deque
 from collections.abc import Callable, Sequence
 
-from protocols.family import Invariant
+from protocols.family import RESOURCE, Invariant
 from protocols.node import ConventionError, Node
 
 from ...network.spec import Network
@@ -51,6 +51,12 @@ class Lives(Wires):
             insort(self._servers, name)
             self._bootstrap = None
         return machine
+
+    def add_resource(self, make: Callable[[], Node]) -> None:
+        """Add the machine of ``Family.resource``, after the servers and clients. It is in the first client's region."""
+        machine = Machine(RESOURCE, len(self.machines), False, make, f"{self.seed}/machine/{RESOURCE}")
+        machine.place = len(self.servers)
+        self.machines[RESOURCE] = machine
 
     @property
     def bootstrap(self) -> tuple[str, ...]:

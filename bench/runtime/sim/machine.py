@@ -57,6 +57,7 @@ class Machine:
         "make",
         "name",
         "paused",
+        "place",
         "rng",
         "scheduled",
         "seen",
@@ -76,6 +77,7 @@ class Machine:
     def __init__(self, name: str, index: int, is_server: bool, make: Callable[[], Node], seed: str) -> None:
         self.name = name
         self.index = index
+        self.place = index  # the index of the node whose region it is in
         self.is_server = is_server
         self.make = make
         self.engine: Engine | None = None

@@ -99,6 +99,8 @@ class Simulation:
             self.world.add(f"n{number + 1}", make(server_of(family), server_config), server=True)
         for number in range(trial.workload.clients):
             self.world.add(f"c{number + 1}", make(family.client, client_config), server=False)
+        if family.resource is not None:
+            self.world.add_resource(make(family.resource, server_config))
         self.world.expect(trial.workload.value_bytes, trial.nodes)
         for machine in self.world.machines.values():
             machine.clock.offset, machine.clock.rate = next(clocks)
@@ -108,7 +110,7 @@ class Simulation:
         self.injector = Injector(self.world, family, trial.seed, zones)
         if family.stops_without_disk and any(isinstance(each, LoseDisk) for each in trial.faults):
             self.injector.wipeable = max(1, self.injector.wipeable)
-        self.world.on_crash = lambda machine: None if machine.is_server else self._client_died(machine)
+        self.world.on_crash = lambda machine: self._client_died(machine) if machine in self.world.clients else None
         self._client_of: dict[int, int] = {}  # operation -> client index
         self._probing = False
         self._final: FinalRead | None = None
@@ -143,7 +145,7 @@ class Simulation:
             self.injector.schedule(_shifted(fault, start))
         if trial.nemesis is not None:
             names = [machine.name for machine in world.servers]
-            drawn = generate(trial.nemesis, trial.seed, trial.duration, names, "sim")
+            drawn = generate(trial.nemesis, trial.seed, trial.duration, names, "sim", self.family)
             for fault in admitted(drawn, self.family.excludes):
                 self.injector.schedule(_shifted(fault, start))
         world.weighing = self.family.weighs

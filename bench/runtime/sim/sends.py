@@ -6,6 +6,8 @@ from collections import defaultdict
 from collections.abc import Sequence
 from typing import Any, NamedTuple
 
+from protocols.family import RESOURCE
+
 from ..child import Scoped
 from ..sizes import size_of
 from .causes import CausalWorld, Served
@@ -47,7 +49,8 @@ class SendsWorld(CausalWorld):
         send = Send(self.now, leave, source, target, name, size, lost=not numbers)
         if size and numbers:
             self.queued.append(send)
-        if not self.machines[self._releasing].is_server and (turns := self._leaving.get((target, id(message)))):
+        of_client = self._releasing != RESOURCE and not self.machines[self._releasing].is_server
+        if of_client and (turns := self._leaving.get((target, id(message)))):
             self._of_clients[source].append((send, message))
             for operation in turns[0].operations:
                 self._first_message.setdefault(operation, message)

@@ -123,7 +123,7 @@ class Wires(Services):
         if link is None:
             to = self.machines[target]
             between = source.is_server and to.is_server
-            latency = latency_between(self.network, source.index, to.index, not between)
+            latency = latency_between(self.network, source.place, to.place, not between)
             network = self.network
             if to is source:  # what a node sends to itself crosses no network
                 between, latency, network = False, Constant(0), Network()

@@ -18,6 +18,7 @@ family = Family(
     paper="Burrows: The Chubby lock service for loosely-coupled distributed systems, OSDI 2006",
     server=Server,
     client=Client,
+    resource=Guarded,
     server_config=ServerConfig,
     client_config=ClientConfig,
     all_to_all=True,
@@ -37,7 +38,6 @@ family = Family(
     knobs=KNOBS | {"grace_s": (0.0, 0.2), "lock_delay_s": (0.0, 0.05)},
     drift_ppm=drift_ppm,
     audits=audits,
-    external=tuple(Guarded.stored),
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "family"]

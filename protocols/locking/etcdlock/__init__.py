@@ -17,6 +17,7 @@ family = Family(
     paper="etcd: client/v3/concurrency; Kingsbury: Jepsen, etcd 3.4.3, 2020",
     server=Server,
     client=Client,
+    resource=Guarded,
     server_config=ServerConfig,
     client_config=ClientConfig,
     all_to_all=True,
@@ -36,7 +37,6 @@ family = Family(
     knobs=KNOBS | {"history_versions": (1, 2, 3)},
     drift_ppm=drift_ppm,
     audits=audits,
-    external=tuple(Guarded.stored),
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "family"]

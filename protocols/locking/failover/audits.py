@@ -4,18 +4,17 @@ from __future__ import annotations
 
 from typing import Any
 
-from ...audit import Audit, Turn, each_incarnation
+from ...audit import Audit, Turn, each_incarnation, persisted
 from ...node import Context
 from ...replication.primary.member import Copy, Ship
-from ..audits import DRIFT_MARGIN, resource_on_disk
+from ..audits import DRIFT_MARGIN
 from ..audits import audits as lock_audits
 from .server import Server
 
 
 def _on_disk(ctx: Context, node: Server) -> dict[str, Any]:
-    """What a server must have on disk: its resources, and the epoch with which its tokens begin."""
-    epoch = {"replication/epoch": node.member.epoch} if node.paired and node.member.epoch >= 0 else {}
-    return resource_on_disk(ctx, node) | epoch
+    """What a server must have on disk: the epoch with which its tokens begin."""
+    return {"replication/epoch": node.member.epoch} if node.paired and node.member.epoch >= 0 else {}
 
 
 class Epochs:
@@ -43,7 +42,8 @@ class Epochs:
 def audits() -> list[Audit]:
     """A fresh set for one run."""
     return [
-        *lock_audits(_on_disk),
+        *lock_audits(),
+        persisted(_on_disk),
         DRIFT_MARGIN,
         each_incarnation("fails_over_in_order", lambda node: Epochs(node) if node.paired else None),
     ]

@@ -19,7 +19,7 @@ TOKENS_AN_EPOCH = 10**12
 
 
 class View(StoreView, frozen=True):
-    """A server's role and its copy of the keys; None if it has only resources. Live, not to be kept."""
+    """A server's role and its copy of the keys; None if it is not one of the pair. Live, not to be kept."""
 
     primary: bool
     copy: dict[str, bytes] | None

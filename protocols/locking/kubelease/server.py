@@ -6,16 +6,15 @@ from collections.abc import Mapping
 from types import MappingProxyType
 from typing import Any, ClassVar
 
-from ...node import Context, on
-from ..guarded import Guarded
+from ...node import Context, Node, on
 from .messages import Get, Got, Lease, Replace, Replaced
 
 
-class Server(Guarded):
+class Server(Node):
     """A store of Lease objects; of several servers, each has its own."""
 
-    messages: ClassVar[Any] = Guarded.messages | Get | Replace
-    stored: ClassVar[Mapping[str, Any]] = MappingProxyType({**Guarded.stored, "lease:": Lease})
+    messages: ClassVar[Any] = Get | Replace
+    stored: ClassVar[Mapping[str, Any]] = MappingProxyType({"lease:": Lease})
 
     @on(Get)
     def get(self, ctx: Context, source: str, message: Get) -> None:

@@ -7,9 +7,9 @@ from typing import Any
 from ...audit import Audit, Servers, Turn, each_incarnation, persisted
 from ...node import Context, Ok
 from ...tables import bounded, keyed, stamps_on_disk
-from ..guarded import guarding
 from .client import Client
 from .messages import Claim, Loaded
+from .places import store_of
 from .server import Server
 
 
@@ -23,7 +23,7 @@ def _fenced(ctx: Context, node: Server, servers: Servers) -> str | None:
     for name, writer in servers.items():
         for key, tenure in writer.tenures.items():
             behind = type(tenure.pending) is not Claim and ctx.read("fence:" + key, 0) < tenure.token
-            if behind and guarding(key, writer.servers) == ctx.id:
+            if behind and store_of(key, writer.servers) == ctx.id:
                 return f"{name} has read {key} with token {tenure.token}, and {ctx.id} still accepts older tokens"
     return None
 

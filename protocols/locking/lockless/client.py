@@ -13,10 +13,11 @@ from ...partitioning.ring import natural
 from ...requests import Inspect, Update
 from ...retry_policy import RetryPolicy, in_turn
 from ...sessions import Evicted, Stamps
-from ..guarded import guarding, place
+from ..guarded import place
 from ..holder import lock_policy
 from .config import Config
 from .messages import Closed, Conflict, Counts, Load, Loaded, NotWriter, Store, Stored, total
+from .places import store_of
 
 
 class Session(msgspec.Struct):
@@ -80,7 +81,7 @@ class Client(Caller[Call]):
 
     def _servers(self, key: str) -> tuple[str, ...]:
         """The key's store; or the candidates for its leased writer, which are the other servers if there are any."""
-        store, writer = guarding(key, self.servers), self.sessions[key].writer
+        store, writer = store_of(key, self.servers), self.sessions[key].writer
         if self.config.way != "leased-writer":
             return (store,)
         first = self.servers.index(writer) if writer else place(key, self.servers)
@@ -172,7 +173,7 @@ class Client(Caller[Call]):
         self.number += 1
         self.inspections.add(self.number)
         load = Load(request.key, self.number)
-        self._call(ctx, self.number, Call(operation, load, (guarding(request.key, self.servers),)))
+        self._call(ctx, self.number, Call(operation, load, (store_of(request.key, self.servers),)))
 
     def _end(self, ctx: Context, key: str, outcome: Outcome) -> None:
         queue = self.sessions[key].queue

@@ -8,10 +8,10 @@ import msgspec
 
 from ...node import Context, Durable, on, on_timer
 from .. import setnx
-from ..guarded import guarding
 from ..setnx.config import valid_until
 from ..setnx.messages import Busy, Extend, Extended, Free, Take, Taken
 from ..setnx.server import Locks
+from .places import store_of
 
 RENEWALS = 3
 """Renewals per lease duration, so that one lost renewal does not end the lease."""
@@ -67,7 +67,7 @@ class Leases(Locks):
         """Give a lease up, so that a successor need not wait for its expiry."""
         ctx.cancel_timer("renew", key)
         ctx.cancel_timer("expire", key)
-        ctx.send(guarding(key, self.servers), Free(key, self.terms.pop(key).owner))
+        ctx.send(store_of(key, self.servers), Free(key, self.terms.pop(key).owner))
 
     def _last_until(self, ctx: Context, key: str, until: int) -> None:
         self.terms[key].until = until
@@ -76,7 +76,7 @@ class Leases(Locks):
     @on_timer("renew")
     def renew(self, ctx: Context, key: str) -> None:
         """Extend the lease, or repeat the request for it."""
-        term, grantor = self.terms[key], guarding(key, self.servers)
+        term, grantor = self.terms[key], store_of(key, self.servers)
         if term.token:
             ctx.send(grantor, Extend(key, term.owner, self.ttl, ctx.monotonic(), term.token))
         else:

@@ -11,10 +11,10 @@ import msgspec
 
 from ...node import SECOND, Context, Durable, on, on_event, on_timer
 from ...partitioning.ring import natural
-from ..guarded import guarding
 from .config import Config
 from .lease import Acquired, Leases, Lost
 from .messages import Claim, Commit, Current, NotWriter, Store
+from .places import store_of
 
 
 class Tenure(msgspec.Struct):
@@ -70,7 +70,7 @@ class Writer:
     def ask_store(self, ctx: Context, key: str) -> None:
         """Send the pending request, until it is answered or the lease ends."""
         if self.leases.valid(self.scope, key):
-            ctx.send(guarding(key, self.servers), self.tenures[key].pending)
+            ctx.send(store_of(key, self.servers), self.tenures[key].pending)
             ctx.set_timer("ask_store", round(self.config.answer_s * SECOND), key)
 
     @on(Current)

@@ -3,6 +3,7 @@
 from ...family import Family
 from .. import setnx
 from ..claims import allows, in_run
+from ..guarded import Guarded
 from .audits import audits
 from .client import Client
 from .config import ClientConfig, ServerConfig, promises
@@ -15,6 +16,7 @@ family = Family(
     paper="Redis: Distributed Locks with Redis; Kleppmann: How to do distributed locking, 2016",
     server=Server,
     client=Client,
+    resource=Guarded,
     independent_servers=True,
     server_config=ServerConfig,
     client_config=ClientConfig,
@@ -26,7 +28,7 @@ family = Family(
     kinds={"lock": promises},
     allows=allows,
     in_run=in_run,
-    tolerates=lambda n: 0,  # the stores, a minority; what a lock guards is on one of the servers
+    tolerates=lambda n: 0,  # a minority may be down, but none may lose its disk
     lives_partitioned=lambda config: False,
     timescale=lambda config: 0.05,
     variants=(

@@ -16,7 +16,6 @@ from ...node import SECOND, Context, Drain, Durable, Node, TransferLeadership, o
 from ...requests import namespace
 from ...requests.namespace import Directory, ServiceCall
 from ...statemachine import Command, KeyValue
-from ..guarded import Guarded
 from .config import ServerConfig
 from .messages import Fired, Watch
 
@@ -51,10 +50,10 @@ class Replica(Protocol):
         """Its view."""
 
 
-class Service(Guarded):
+class Service(Node):
     """One server. Marks: the replica's, and ``expiring`` when it proposes the end of a session or of a lock-delay."""
 
-    messages: ClassVar[Any] = Guarded.messages | Watch
+    messages: ClassVar[Any] = Watch
 
     config: ServerConfig
 
@@ -64,7 +63,6 @@ class Service(Guarded):
 
     def start(self, ctx: Context, durable: Durable) -> None:
         """Boot. Only the log is durable: clients set their watches again, and each leader times sessions anew."""
-        super().start(ctx, durable)
         self.watches: dict[str, dict[tuple[str, int], Watch]] = {}
         self.checked: dict[str, bytes | None] = {}  # each watched directory, as all its watches were compared with it
         self.timed: dict[str, int] = {}  # session -> the renewal from which its timer runs

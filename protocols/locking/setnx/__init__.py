@@ -2,6 +2,7 @@
 
 from ...family import Family
 from ..claims import KNOBS, allows, in_run
+from ..guarded import Guarded
 from .audits import audits
 from .client import Client
 from .config import ClientConfig, ServerConfig, promises, tolerated_ppm
@@ -22,6 +23,7 @@ family = Family(
     paper="Redis: Distributed Locks with Redis; Kleppmann: How to do distributed locking, 2016",
     server=Server,
     client=Client,
+    resource=Guarded,
     independent_servers=True,
     server_config=ServerConfig,
     client_config=ClientConfig,

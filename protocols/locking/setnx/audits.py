@@ -7,10 +7,10 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from ...audit import Audit, Turn, each_incarnation
+from ...audit import Audit, Turn, each_incarnation, persisted
 from ...common_audits import Check
 from ...node import SECOND, Context
-from ..audits import DRIFT_MARGIN, resource_on_disk, safe_term
+from ..audits import DRIFT_MARGIN, safe_term
 from ..audits import audits as lock_audits
 from .client import Client
 from .messages import Extend, Extended, Free, Take, Taken
@@ -22,7 +22,7 @@ Quorum = Callable[[Context, Collection[str]], bool]
 
 def store_on_disk(ctx: Context, node: Server) -> dict[str, Any]:
     """At least what ``keeps`` names. A counter on disk may be ahead, and a restart changes a key's expiry time."""
-    expected = resource_on_disk(ctx, node) | ({"booted": True} if node.config.quiet_s else {})
+    expected: dict[str, Any] = {"booted": True} if node.config.quiet_s else {}
     if node.config.keeps != "nothing":
         for lock, token in node.tokens.items():
             expected["token:" + lock] = max(token, ctx.read("token:" + lock, 0))
@@ -133,7 +133,8 @@ class Renewals:
 def audits(enough: Quorum = lambda ctx, stores: bool(stores)) -> list[Audit]:
     """A fresh set for one run of a lock on one or several independent stores."""
     return [
-        *lock_audits(store_on_disk),
+        *lock_audits(),
+        persisted(store_on_disk),
         DRIFT_MARGIN,
         Audit("answers_match_keys", _answers_match_keys, turns=True),
         each_incarnation("keys_are_protected", Keys),

@@ -9,7 +9,6 @@ from typing import Any, ClassVar
 import msgspec
 
 from ...node import SECOND, Context, Durable, Node, on
-from ..guarded import Guarded
 from .config import ServerConfig
 from .messages import Busy, Extend, Extended, Free, Take, Taken
 
@@ -30,7 +29,7 @@ class View(msgspec.Struct, frozen=True):
 
 
 class Locks(Node):
-    """The locks of a store, without the resources that they guard."""
+    """The locks of a store."""
 
     messages: ClassVar[Any] = Take | Free | Extend
     stored: ClassVar[Mapping[str, Any]] = MappingProxyType({"lock:": Key, "token:": int, "booted": bool})
@@ -118,8 +117,5 @@ class Locks(Node):
         return View(self.keys)
 
 
-class Server(Locks, Guarded):
+class Server(Locks):
     """One store, as a Redis server is one; of several, each has locks of its own."""
-
-    messages: ClassVar[Any] = Guarded.messages | Locks.messages
-    stored: ClassVar[Mapping[str, Any]] = MappingProxyType({**Guarded.stored, **Locks.stored})

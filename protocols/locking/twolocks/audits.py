@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ...audit import Audit
+from ...audit import Audit, persisted
 from ..audits import DRIFT_MARGIN
 from ..audits import audits as lock_audits
 from ..setnx.audits import store_on_disk
@@ -11,4 +11,4 @@ from .client import partner
 
 def audits() -> list[Audit]:
     """A fresh set for one run."""
-    return [*lock_audits(store_on_disk, needs=lambda lock: (lock, partner(lock))), DRIFT_MARGIN]
+    return [*lock_audits(needs=lambda lock: (lock, partner(lock))), persisted(store_on_disk), DRIFT_MARGIN]

@@ -18,6 +18,7 @@ family = Family(
     paper="Hunt, Konar, Junqueira, Reed: ZooKeeper: Wait-free coordination for Internet-scale systems, ATC 2010",
     server=Server,
     client=Client,
+    resource=Guarded,
     server_config=ServerConfig,
     client_config=ClientConfig,
     all_to_all=True,
@@ -41,7 +42,6 @@ family = Family(
     knobs=KNOBS | {"grace_s": (0.0, 0.2)},
     drift_ppm=drift_ppm,
     audits=audits,
-    external=tuple(Guarded.stored),
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "family"]

@@ -72,7 +72,8 @@ def test_the_code_of_handlers_is_measured_wherever_it_is_and_nothing_else():
     assert not names & {"server.Server.inspect", "config.atomic", "config.ClientConfig.validate"}
     assert not [name for name in names if name.startswith(("invariants.", "mutants.", "node."))]
     names = {f"{each.path.stem}.{each.name}" for each in handler_code("setnx")}
-    assert "guarded.Guarded.start" in names, "through super()"
+    assert "guarded.Guarded.start" in names, "the resource"
+    assert "holder.Holder.start" in names, "through super()"
     assert "client.Client.take" in names and "holder.Holder.take" not in names, "overridden"
 
 

@@ -81,7 +81,8 @@ def test_a_dropped_write_is_found_without_the_crash_that_would_lose_it(
     assert not failed(trial)
     persist = Engine.persist
     monkeypatch.setattr(Engine, "persist", lambda ctx, name, value: name.startswith(key) or persist(ctx, name, value))
-    assert "state_is_persisted" in failed(trial)
+    of_resource = key in ("done:", "evicted", "stamps:", "value:")
+    assert ("resource_is_persisted" if of_resource else "state_is_persisted") in failed(trial)
 
 
 def test_a_plug_in_with_a_role_of_its_own_inherits_no_audits() -> None:
@@ -93,7 +94,9 @@ def test_a_plug_in_with_a_role_of_its_own_inherits_no_audits() -> None:
 
 def test_a_write_that_is_retried_after_the_lock_expired_is_found(monkeypatch: pytest.MonkeyPatch) -> None:
     params = {"ttl_s": 0.15, "work_s": 0.05}
-    trial = scripted("setnx", ["c1 update k0 1 at 10ms"], ["crash n2 at 40ms for 500ms"], 1.0, params, invariants=True)
+    trial = scripted(
+        "setnx", ["c1 update k0 1 at 10ms"], ["crash resource at 40ms for 500ms"], 1.0, params, invariants=True
+    )
     assert "writes_while_held" not in failed(trial)
     monkeypatch.setattr(Holder, "_lost", lambda self, ctx, task: False)
     assert "writes_while_held" in failed(trial)

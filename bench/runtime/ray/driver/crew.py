@@ -11,7 +11,7 @@ from typing import Any, NamedTuple
 
 import msgspec
 
-from protocols.family import Family
+from protocols.family import RESOURCE, Family
 
 from ....errors import HarnessError
 from ....trial import Trial
@@ -58,9 +58,9 @@ class Crew:
         self.servers = server_names(trial)
         self.clients = tuple(f"c{number + 1}" for number in range(trial.workload.clients))
         self.runs_programs = runs_program(trial)
-        self.services = (SERVICES,) if self.runs_programs else ()
+        self.services = (SERVICES,) if self.runs_programs else (RESOURCE,) if family.resource else ()
         self.exposed = () if self.runs_programs and not settings_of(trial).client_faults else self.clients
-        self.placements = placements_of(trial)
+        self.placements = placements_of(trial, family)
         self.generators = [placement for placement in self.placements.values() if placement.generator]
         self.generator = self.generators[0]
         self.where = {node: placement for placement in self.placements.values() for node in placement.nodes}

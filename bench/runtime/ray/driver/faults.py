@@ -53,7 +53,7 @@ class Injector(ConditionFaults):
             self._finish(number)
         self.effects.at_once()
         self.effects.collect(wait=True)
-        booted = self.supervisor.boot([*self.supervisor.servers, *self.supervisor.clients])
+        booted = self.supervisor.boot([*self.supervisor.servers, *self.supervisor.clients, *self.supervisor.services])
         for number in self.pending - {-1}:
             self.records[number]["end"] = booted
             self._note_restart(number, list(self.records[number]["targets"]))

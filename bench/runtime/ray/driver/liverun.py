@@ -89,7 +89,7 @@ class LiveRun:
         self.injector = Injector(supervisor, trial.seed, zones)
         self.faults = injected(trial.faults)
         if trial.nemesis is not None:
-            drawn = generate(trial.nemesis, trial.seed, trial.duration, supervisor.servers, "ray")
+            drawn = generate(trial.nemesis, trial.seed, trial.duration, supervisor.servers, "ray", self.family)
             self.faults += admitted(drawn, self.family.excludes)
         self.watch = Watch(supervisor, lambda placement: placement.worker is not None and placement.worker.slowed)
         self._detector_waits: list[tuple[int, int, bool]] = []  # (begin, end, whether there was enough time)

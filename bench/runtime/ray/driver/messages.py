@@ -165,7 +165,7 @@ class _Words:
 
 def _node_classes(family: Family) -> list[type[Node]]:
     """The roles, and then the node classes that their modules import, the nearest first."""
-    found = dict.fromkeys((family.server, family.client))
+    found = dict.fromkeys(family.roles)
     modules = list(dict.fromkeys(base.__module__ for role in found for base in role.__mro__[:-1]))
     packages = {name.partition(".")[0] for name in modules}
     for name in modules:  # the list grows meanwhile

@@ -6,6 +6,8 @@ from collections import Counter
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Any, Literal, NamedTuple
 
+from protocols.family import RESOURCE, Family
+
 from ....faults.targets import zones_of
 from ....limits import PROCESSES
 from ....trial import Trial
@@ -82,8 +84,8 @@ class Placement:
         return not (self.generator or self.relays) and set(nodes).issuperset(self.nodes)
 
 
-def placements_of(trial: Trial, nodes_per_process: int = 0) -> dict[str, Placement]:
-    """The processes of a trial by name: those of its servers, that of any services, then those of its load.
+def placements_of(trial: Trial, family: Family | None, nodes_per_process: int = 0) -> dict[str, Placement]:
+    """The processes of a trial by name: those of its servers, that of any services or resource, then those of its load.
 
     Without ``nodes_per_process``, they are those that it gets on a cluster that is large enough.
     """
@@ -96,6 +98,8 @@ def placements_of(trial: Trial, nodes_per_process: int = 0) -> dict[str, Placeme
         found[name] = Placement(name, servers[first : first + per_host], generator=False, relays=program)
     if program:
         found[SERVICES] = Placement(SERVICES, (SERVICES,), generator=False, relays=True)
+    elif family is not None and family.resource is not None:
+        found[RESOURCE] = Placement(RESOURCE, (RESOURCE,), generator=False)
     for part in split(len(clients), trial.generators or 1):
         name = f"g{part.number + 1}"
         found[name] = Placement(name, tuple(clients[part.first : part.first + part.clients]), generator=True, part=part)
@@ -111,9 +115,11 @@ def _sharing(trial: Trial) -> Sequence[int]:
     return range(min(-(-trial.nodes // PROCESSES.most), NODES_PER_ACTOR), NODES_PER_ACTOR + 1)
 
 
-def demand_of(trial: Trial) -> Demand:
-    """What the trial needs of a cluster."""
-    layouts = (Layout(process_zones(trial, placements_of(trial, each).values()), each) for each in _sharing(trial))
+def demand_of(trial: Trial, family: Family | None = None) -> Demand:
+    """What the trial needs of a cluster. ``family`` is its protocol, whose resource needs a process too."""
+    layouts = (
+        Layout(process_zones(trial, placements_of(trial, family, each).values()), each) for each in _sharing(trial)
+    )
     return Demand(tuple(layouts), trial.nodes if trial.machine_per_server else 0)
 
 

@@ -122,8 +122,9 @@ class RaySession:
     def prepare_for(self, trial: Trial) -> None:
         """Like :meth:`prepare`, but on the machines that this trial will use, and named after its nodes."""
         if trial.restart != "ray":
-            layout = self._layout(demand_of(trial))
-            roles = [placement.role for placement in placements_of(trial, layout.nodes_per_process).values()]
+            family = hosted_family(trial)
+            layout = self._layout(demand_of(trial, family))
+            roles = [placement.role for placement in placements_of(trial, family, layout.nodes_per_process).values()]
             self.pool.ensure(self.pool.plan(layout.zones), roles=roles)
 
     def _layout(self, demand: Demand) -> Layout:
@@ -202,7 +203,7 @@ class RaySession:
             UsageError: the protocol, the mutant or a parameter is invalid.
             HarnessError: the runtime, not the protocol, failed.
         """
-        demand = demand_of(trial)
+        demand = demand_of(trial, hosted_family(trial))
         with self.holding(demand):
             trial = self.located(trial, demand)
             return self._run(trial, progress, history, early=early, unchecked=unchecked, corrected=corrected)
@@ -221,7 +222,7 @@ class RaySession:
         family = hosted_family(trial)
         server_config, client_config = build_configs(family, timing_of(trial, family).params, trial.nodes)
         self.partial_history = None
-        nodes_per_process = self._layout(demand_of(trial)).nodes_per_process
+        nodes_per_process = self._layout(demand_of(trial, family)).nodes_per_process
         shipped = msgspec.structs.replace(with_timeouts(trial, family), actor_nodes=nodes_per_process)
         supervisor = Supervisor(shipped, family, self.pool, early=early, unchecked=unchecked, corrected=corrected)
         show_progress = progress or (lambda text: None)

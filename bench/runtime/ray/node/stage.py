@@ -15,7 +15,7 @@ from operator import itemgetter
 from pathlib import Path
 from typing import Any, ClassVar
 
-from protocols.family import Family
+from protocols.family import RESOURCE, Family
 from protocols.node import Node
 
 from ....trial.mutation import find_mutant
@@ -114,6 +114,8 @@ class Stage:
         """The class of the nodes here, and what makes the one with a name."""
         is_server = not set(self.plan.servers).isdisjoint(self.plan.nodes)
         kind, config = (server_of(family), server_config) if is_server else (family.client, client_config)
+        if family.resource is not None and RESOURCE in self.plan.nodes:
+            kind, config = family.resource, server_config
         return kind, lambda name: kind(config)
 
     def _wired(self) -> None:

@@ -12,6 +12,7 @@ from operator import itemgetter
 from random import Random
 from typing import Any
 
+from protocols.family import RESOURCE
 from protocols.node import Node
 
 from ....network.delivered import Tallies
@@ -158,7 +159,9 @@ class Wires:
     def _add_injector(self, here: int, there: int) -> Injector:
         trial, source, target = self._plan.trial, self._names[here], self._names[there]
         to_client = not (source in self._servers and target in self._servers)
-        latency = latency_between(trial.network, here, there, to_client)
+        # The resource is in the first client's region.
+        start, end = (trial.nodes if self._names[each] == RESOURCE else each for each in (here, there))
+        latency = latency_between(trial.network, start, end, to_client)
         rng = Random(f"{trial.seed}/link/{source}/{target}")
         tally = self.tallies.of(between_servers=not to_client)
         injector = Injector(latency, trial.network, rng, self._replays.of(latency), tally)
