@@ -60,16 +60,16 @@ class Needs(NamedTuple):
         operation_s: how long one request takes without faults or contention.
         rate: the highest requests per second that it should sustain, also while a tolerated fault lasts.
         keys: how many it takes to spread the load as a real one is spread.
-        stale: whether its reads may be stale by design. Only a load on few keys shows that.
         detects: whether its job is to detect failures, so that time and not requests makes its result.
+        stale: whether its reads may be stale by design. Only a load on few keys shows that.
     """
 
     failover_s: float
     operation_s: float
     rate: float
     keys: int
-    stale: bool
     detects: bool
+    stale: bool = False
 
 
 class _Cell(NamedTuple):
