@@ -69,7 +69,7 @@ CORE: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("leader_completeness", "state_machine_safety", "linearizable"),
-        seed=22,
+        seed=134,
         extremes=(),
         params={"max_entries": 1},
     ),
@@ -122,7 +122,7 @@ CORE: tuple[Mutant, ...] = (
         file="reads",
         edits=(("if not self.term_committed or not self.reads:", "if not self.reads:"),),
         caught_by=("linearizable",),
-        seed=27,
+        seed=15,
         extremes=(),
     ),
     Mutant(

@@ -51,6 +51,7 @@ SNAPSHOTS: tuple[Mutant, ...] = (
         edits=(("if message.data and message.offset == have:", "if message.data:"),),
         caught_by=("no_handler_crash", "snapshot_safety"),
         params=SMALL,
+        seed=3,
     ),
     Mutant(
         name="snapshots-mixed",

@@ -32,7 +32,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="viewchange",
         edits=(("if (best.normal, best.op) > (self.normal, self.log.last):", "if not self.log.last:"),),
         caught_by=("survival", "agreement", "linearizable"),
-        seed=6,
+        seed=3,
     ),
     Mutant(
         name="view-begins-too-soon",

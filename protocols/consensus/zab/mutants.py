@@ -30,7 +30,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="recovery",
         edits=(("if len(self.histories) < self.quorum or", "if len(self.histories) < self.quorum - 1 or"),),
         caught_by=_LOST,
-        seed=6,
+        seed=12,
         extremes=("deposed",),
     ),
     Mutant(

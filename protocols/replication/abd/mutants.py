@@ -11,7 +11,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="client",
         edits=(("if not self.config.write_back or kept", "if self.config.write_back or kept"),),
         caught_by=("linearizable",),
-        seed=14,
+        seed=3,
         extremes=(),
     ),
     Mutant(

@@ -54,7 +54,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="coordinator",
         edits=(("ctx.send(ctx.id, Replicated(number))", "work.heard.append(ctx.id)"),),
         caught_by=("vouches_for_synced", "acknowledged_is_kept"),
-        seed=4,
+        seed=5,
     ),
     Mutant(
         name="read-rests-on-one-less",
@@ -167,7 +167,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="client",
         edits=(("        self._note(put.key, put.written.version)\n", ""),),
         caught_by=("read-your-writes", "monotonic-reads"),
-        seed=15,
+        seed=8,
         params={
             "sessions": True,
             "clock": "wall",
