@@ -83,9 +83,24 @@ def test_a_run_without_a_safety_check_says_so(command: Any) -> None:
     ("protocol", "options", "harms", "setting"),
     [
         ("outbox", {"param": {"reads": "cursor", "transaction_s": 0.02}}, {"lost_effects"}, "reads=cursor"),
-        ("delivery", {"param": {"acks": False, "dedup": "none"}, "loss": 0.2}, {"lost_effects"}, "acks=false"),
-        ("delivery", {"param": {"dedup": "none"}, "loss": 0.2}, {"duplicated_effects"}, "dedup=none"),
-        ("delivery", {"param": {"dedup": "window", "window_s": 0.01}, "loss": 0.2}, {"duplicated_effects"}, "window_s"),
+        (
+            "delivery",
+            {"param": {"acks": False, "dedup": "none"}, "loss": 0.2, "reliable": False},
+            {"lost_effects"},
+            "acks=false",
+        ),
+        (
+            "delivery",
+            {"param": {"dedup": "none"}, "loss": 0.2, "reliable": False},
+            {"duplicated_effects"},
+            "dedup=none",
+        ),
+        (
+            "delivery",
+            {"param": {"dedup": "window", "window_s": 0.01}, "loss": 0.2, "reliable": False},
+            {"duplicated_effects"},
+            "window_s",
+        ),
         ("saga", {}, {"partial_reads"}, "isolation"),
         ("saga", {"param": {"commutative": False, "work_s": 0.02}}, {"lost_writes"}, "commutative=false"),
         ("leaderless", {"param": ONE, "rate": 800, "client_latency": "0.1ms"}, {"stale_reads"}, "read_level=ONE"),
@@ -194,7 +209,9 @@ def test_check_of_a_protocol_that_is_not_installed_still_tells_what_was_recorded
 def test_a_late_retry_does_not_keep_losses_from_being_counted() -> None:
     faults = ["pause servers at 3s for 2s", "crash servers at 6s for 1s"]
     param = {"dedup": "bloom", "bloom_capacity": 20}
-    result = bench.run_trial("delivery", clients=2, rate=20, duration=10, loss=0.3, fault=faults, param=param).result
+    result = bench.run_trial(
+        "delivery", clients=2, rate=20, duration=10, loss=0.3, reliable=False, fault=faults, param=param
+    ).result
     assert result.harm["lost_effects"].count > 0
 
 

@@ -47,6 +47,7 @@ STUDIES = {
         rate=10,
         duration=8,
         loss=0.05,
+        reliable=False,
         fault=["pause n2 at 2s for 500ms", "crash n3 at 4s"],
         want="no mistakes, then detection",
         latency=LATENCY,

@@ -35,7 +35,7 @@ NEAR = (
     {"latency": "2ms"},
     {"network": "lan"},
     {"network": "zones"},
-    {"latency": "1ms", "loss": 0.01},
+    {"latency": "1ms", "loss": 0.01, "reliable": False},
 )
 """A closed loop would send too many requests over these."""
 

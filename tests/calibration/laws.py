@@ -318,7 +318,10 @@ def run_combined_faults(draw: Draw) -> None:
     other, lasting = f"{pick(FAULTS).format(who='n3')} at 1200ms for 500ms", re.sub(r"for \w+", "for 2s", fault)
     faults = pick([[fault, other], [f"{fault} every 1200ms"], [lasting], [fault, "crash n3 at 500ms"]])
     far = [{"latency": None, "network": name} for name in ("wan", "ec2-2013", "gcp-atlas")]
-    draw.run(fault=faults, **pick([{}, {}, {"bandwidth": "1MB"}, {"duplication": 0.05}, {"loss": 0.05}, *far]))
+    draw.run(
+        fault=faults,
+        **pick([{}, {}, {"bandwidth": "1MB"}, {"duplication": 0.05}, {"loss": 0.05, "reliable": False}, *far]),
+    )
 
 
 ALWAYS = (a_harmless_fault_changes_nothing, a_fault_heals, only_overload_makes_waits_grow)

@@ -151,7 +151,7 @@ def test_unserved_requests_count_unless_a_failure_was_in_their_way() -> None:
     hasty = {"param": {"retry_s": 0.02, "operation_timeout_s": 0.04}, "rate": 200, "duration": 2}
     crashed = SIMULATED.run(fault="crash n1 at 500ms for 500ms", **hasty)
     assert crashed.latency_s.censored > 0.15 and why_not_sustained(crashed) == ""
-    assert "were not served" in why_not_sustained(SIMULATED.run(fault=BRIEF, loss=0.1, **hasty))
+    assert "were not served" in why_not_sustained(SIMULATED.run(fault=BRIEF, loss=0.1, reliable=False, **hasty))
 
 
 def test_the_frame_says_which_trials_were_overloaded(tmp_path: Path) -> None:

@@ -61,7 +61,7 @@ def test_a_client_of_a_closed_loop_that_is_cut_off_again_and_again() -> None:
     "load", [{"rate": 100}, {"clients": 16}, {"clients": 1, "latency": 0.002, "loss": 0.01}], ids=str
 )
 def test_ordinary_retries_are_no_outage_and_need_no_repair(load: dict[str, Any]) -> None:
-    options = {"latency": 0.02, "loss": 0.03, "duration": 3, "param": {"retry_s": 0.2}, **load}
+    options = {"latency": 0.02, "loss": 0.03, "reliable": False, "duration": 3, "param": {"retry_s": 0.2}, **load}
     for seed in range(5):
         row = flat(SIMULATED.run(seed=seed, fault="slow-link n1 by 1us at 1s for 9s", **options))
         assert [row[name] for name in (LONGEST_OUTAGE, BACK_TO_NORMAL, "latency_censored")] == [0, 0, 0]
@@ -71,7 +71,7 @@ def test_retries_that_are_open_when_the_load_ends_are_served() -> None:
     """The first client is cut off for good, so only its requests are unserved. A fifth of the others need a retry."""
     options = {"rate": 200, "arrival": "constant", "clients": 2, "duration": 3, "param": {"retry_s": 0.1}}
     result = SIMULATED.run(
-        latency=0.001, fault=["cut c1-n1 at 1s for 9s", "lossy-link n1 by 0.1 at 1s for 9s"], **options
+        latency=0.001, fault=["cut c1-n1 at 1s for 9s", "lossy-link n1 by 0.1 at 1s for 9s"], reliable=False, **options
     )
     assert 150 <= result.operations.info <= 200
 

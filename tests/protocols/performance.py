@@ -45,12 +45,16 @@ def conditions(protocol: str) -> dict[str, dict[str, Any]]:
         "calm": {},
         "closed loop": {"rate": None, "duration": 0.25},
         "jitter": {"latency": "lognormal(5ms,0.5)"},
-        "2% loss": {"loss": 0.02},
-        "20% loss": {"loss": 0.2},
+        "2% loss": {"loss": 0.02, "reliable": False},
+        "20% loss": {"loss": 0.2, "reliable": False},
         "narrow link": {"latency": "lognormal(10ms,0.3)", "bandwidth": "500kB", "value_bytes": "2kB", **writes},
         "slow disk": {"fault": f"slow-disk {follower} by 20ms at 0s for 2s"},
         "dead follower": {"fault": dead},
-        "dead follower, 5% loss": {"fault": [dead, f"lossy-link {links} by 0.05 at 0s for 2s"], **writes},
+        "dead follower, 5% loss": {
+            "fault": [dead, f"lossy-link {links} by 0.05 at 0s for 2s"],
+            "reliable": False,
+            **writes,
+        },
         "crashed leader": {"fault": f"crash {leader} at 500ms"},
     }
 

@@ -148,7 +148,9 @@ def test_the_share_of_a_silent_server_is_spread_over_all_others() -> None:
 def test_a_lost_request_costs_one_timer_in_every_protocol(protocol: str) -> None:
     """4% of the requests lose one of their two messages, and 0.16% do so twice."""
     lossy = "lossy-link clients-servers by 0.02 at 0s for 3s"
-    run = bench.run_trial(protocol, latency="1ms", rate=300, duration=3, fault=lossy, param={"retry_s": 0.25})
+    run = bench.run_trial(
+        protocol, latency="1ms", rate=300, duration=3, fault=lossy, reliable=False, param={"retry_s": 0.25}
+    )
     assert 0.25 < run.row()["p99_s"] < 0.26
 
 

@@ -101,5 +101,7 @@ def test_a_gap_is_repaired_when_the_next_message_shows_it(protocol: str) -> None
     """
     links = ",".join(f"{one}-{other}" for one, other in combinations(("n1", "n2", "n3"), 2))
     late = () if protocol == "chain" else ("slow-link leader-follower by 40ms at 0s for 5s",)
-    result = run(protocol, *late, f"lossy-link {links} by 0.01 at 0s for 5s", duration=5, arrival="constant")
+    result = run(
+        protocol, *late, f"lossy-link {links} by 0.01 at 0s for 5s", duration=5, arrival="constant", reliable=False
+    )
     assert result.served_s.p99 < 0.02

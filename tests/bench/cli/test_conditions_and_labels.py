@@ -13,8 +13,8 @@ HOW = {"runtime": "sim", "seeds": 1, "jobs": 1, "rate": 200, "duration": 0.3}
 @pytest.mark.parametrize(
     ("grid", "options", "said"),
     [
-        ({"loss": [0, 0.01]}, {"latency": "2ms"}, "one-way delay 2ms"),
-        ({"latency": ["1ms", "2ms"]}, {"loss": 0.01}, "loss 1.00%"),
+        ({"loss": [0, 0.01]}, {"latency": "2ms"}, "one-way delay 2ms, reliable links"),
+        ({"latency": ["1ms", "2ms"]}, {"loss": 0.01}, "loss 1.00%, reliable links"),
         ({"latency": ["1ms", "2ms"]}, {"client_latency": "3ms"}, "one-way delay to and from clients 3ms"),
     ],
 )

@@ -89,7 +89,7 @@ def test_each_pair_of_a_log_has_its_own_measurements(tmp_path: Path, header: str
 
 def test_a_trial_on_a_log_meets_each_links_delay(tmp_path: Path) -> None:
     """One server in lima, and one client in quito: a request takes two of that pair's one-way delays."""
-    load = {"nodes": 1, "clients": 1, "rate": 100, "duration": 1}
+    load = {"nodes": 1, "clients": 1, "client_regions": "quito", "reliable": False, "rate": 100, "duration": 1}
     latency = run_trial(bench.make_trial("null", latency=saved(tmp_path, LOG), **load))[0].latency_s
     assert latency.max == pytest.approx(0.090, abs=0.002)
     assert 0.030 < latency.p50 < 0.064
@@ -166,7 +166,7 @@ def test_the_placement_names_each_server_and_counts_the_clients() -> None:
     assert placement(NETWORKS["lan"], 3, 8) == ""
     trials = [bench.make_trial("raft", network="ec2-2013:EU+JP", nodes=nodes, clients=1) for nodes in (1, 1, 2)]
     assert placements(trials) == [
-        "Regions of the servers: n1 in EU; clients: 1 in JP.",
+        "Regions of the servers: n1 in EU; clients: 1 in EU; no node in JP.",
         "Regions of the servers: n1 in EU, n2 in JP; clients: 1 in EU.",
     ]
 

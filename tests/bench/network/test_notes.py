@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from pathlib import Path
+from typing import Any
 
 import pytest
 
@@ -92,7 +93,8 @@ def test_a_row_without_a_column_may_be_left_out_or_chosen(tmp_path: Path) -> Non
 def test_the_silence_of_one_link_is_an_outage_of_that_link(tmp_path: Path, option: str) -> None:
     """The server is in a, and the clients in b and c. Only that in b is cut off, from 2 s to 4 s."""
     path = saved(tmp_path, silent_link())
-    trial = bench.make_trial("null", nodes=1, clients=2, rate=40, duration=5, **{option: path})
+    options: dict[str, Any] = {option: path, "client_regions": "b+c", "trace_order": "time"}
+    trial = bench.make_trial("null", nodes=1, clients=2, rate=40, duration=5, **options)
     assert "the first outage is between a and b, at 2s for 2s" in next(told(trial.network))
     assert {each.loss for each in trial.network.regions.logged()} == {0}
     history = run_trial(trial)[1].history

@@ -52,7 +52,7 @@ def test_five_servers_are_in_five_regions() -> None:
 
 @pytest.mark.parametrize("name", NETWORKS)
 def test_the_command_line_there_and_back(name: str) -> None:
-    options = run_options("raft", network=name, loss=0.01, nodes=5)
+    options = run_options("raft", network=name, loss=0.01, nodes=5, duration="1")
     trial = trial_of(options)
     assert trial.network.loss == 0.01
     words = command_of(trial).split()

@@ -173,7 +173,9 @@ def test_loss_excuses_a_recent_mistake_and_no_missed_crash(
     assert judge(trial(network=Network(loss=loss)), run, load("heartbeat"))[0].verdict == verdict
 
 
-@pytest.mark.parametrize("trouble", [{"loss": 0.1}, {"fault": "pause n2 at 500ms for 200ms"}], ids=["loss", "pause"])
+@pytest.mark.parametrize(
+    "trouble", [{"loss": 0.1, "reliable": False}, {"fault": "pause n2 at 500ms for 200ms"}], ids=["loss", "pause"]
+)
 def test_a_detector_that_was_not_misled_has_no_false_suspicions(trouble: dict[str, object]) -> None:
     result = bench.run_trial("heartbeat", param={"pause_s": 2}, rate=20, duration=2, **trouble).result
     assert (result.trial, result.detection.mistakes) == ("complete", 0)

@@ -49,7 +49,7 @@ def test_every_partition_is_checked_until_one_changes_its_leader(faults: tuple[s
 
 
 def test_a_failover_that_nobody_scheduled_counts() -> None:
-    result = run("primary", param=LAGGING | {"failover_timeout_s": 0.15}, loss=0.4, duration=3)
+    result = run("primary", param=LAGGING | {"failover_timeout_s": 0.15}, loss=0.4, reliable=False, duration=3)
     assert (result.faults, result.happened) == ((), (FAILOVER,))
 
 

@@ -28,7 +28,14 @@ from tests.toys.small import Echo, Ping
 from tests.toys.worlds import family_of
 
 LONG_JOBS: dict[str, Any] = {"clients": 2, "keys": 1, "duration": 1500, "param": {"work_s": "60s", "poll_s": 1}}
-IN_DOUBT: dict[str, Any] = {"rate": 50, "duration": 2, "keys": 200, "loss": 0.02, "param": {"retry_s": "120s"}}
+IN_DOUBT: dict[str, Any] = {
+    "rate": 50,
+    "duration": 2,
+    "keys": 200,
+    "loss": 0.02,
+    "reliable": False,
+    "param": {"retry_s": "120s"},
+}
 FAR: dict[str, Any] = {"latency": "60ms", "rate": 20, "duration": 3}
 
 

@@ -30,7 +30,7 @@ TRIALS = {
     "cancelled-without-compensation": f"saga {LOAD} --latency 2ms --param patience_s=0 --param cancel_s=0.1 "
     "--fault 'pause n2 at 500ms for 300ms' --seed 1",
     "compensation-not-idempotent": f"saga {LOAD} --latency 2ms --loss 0.05 --param refusals=0.1 --nemesis none "
-    "--seed 1",
+    "--no-reliable --seed 1",
 }
 """For each mutant, the arguments of ``bench run`` that are valid, and fail once ``--mutant`` is added."""
 
