@@ -110,8 +110,8 @@ def test_one_cell_with_stale_reads_gives_all_cells_few_keys() -> None:
 
 
 def test_a_load_that_ends_before_the_failover_is_remarked_on_only_if_its_duration_was_given() -> None:
-    options = {"param": {"election_timeout_s": (2.0, 3.0)}, "rate": 20, "fault": "crash leader at 1s"}
-    given = bench.run_trial("raft", duration=2, **options).result
+    slow = {"election_timeout_s": (2.0, 3.0)}
+    given = bench.run_trial("raft", param=slow, rate=20, duration=2, fault="crash leader at 1s").result
     marked = msgspec.structs.replace(given.spec, derived=Derived(duration=given.spec.duration))
     assert given.unavailable_censored
     assert len(remarks([given])) == 1
