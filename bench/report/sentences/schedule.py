@@ -74,11 +74,18 @@ def _too_short(results: Iterable[Result]) -> Iterable[str]:
         if not result.unavailable_censored or result.overloaded or not starts or result.spec.nemesis is not None:
             continue
         left_s, failover_s = result.duration_s - max(starts), _failover_s(result)
-        if failover_s >= left_s:
+        if failover_s >= left_s and not _lost_its_majority(result):
             ended = f"The load ended {seconds_text(left_s)} after the last fault began"
             takes = f"a failover may take {seconds_text(failover_s)}"
             yield f"{ended}, but {takes}: leave out --duration to see a recovery."
             return
+
+
+def _lost_its_majority(result: Result) -> bool:
+    """Whether most servers were down when the load ended, so that no failover was under way."""
+    lasting = [each for each in result.faults if each.kind == "crash" and each.end >= result.spec.duration]
+    down = {node for each in lasting for node in each.targets if not node.startswith("c")}
+    return 2 * len(down) > result.spec.nodes
 
 
 def _failover_s(result: Result) -> float:
