@@ -83,7 +83,8 @@ def _too_short(results: Iterable[Result]) -> Iterable[str]:
 
 def _lost_its_majority(result: Result) -> bool:
     """Whether most servers were down when the load ended, so that no failover was under way."""
-    lasting = [each for each in result.faults if each.kind == "crash" and each.end >= result.spec.duration]
+    crashes = [each for each in result.faults if each.kind == "crash"]
+    lasting = [each for each in crashes if each.end is None or each.end >= result.spec.duration]
     down = {node for each in lasting for node in each.targets if not node.startswith("c")}
     return 2 * len(down) > result.spec.nodes
 
