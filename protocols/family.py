@@ -288,7 +288,8 @@ class Family:
             the square of their number, and a trial with too many links is refused.
         independent_servers: whether its servers serve requests without messages to each other. A partition, a slow link
             or a lossy link of a server then hits its links to the clients, as that of a single server does.
-        datagrams: whether its real counterparts send datagrams, so that it keeps plain links beside a real server.
+        datagrams: whether its real counterparts send datagrams, so that it keeps plain links under random loss
+            and beside a real server.
         stated: server config -> sentences that a report must show beside its numbers, such as an assumed service time.
         sized: (server config, servers) -> a sentence like those of ``stated``, if that number of servers does not mean
             what a reader would take it to mean, as when some are only spares. Otherwise empty.

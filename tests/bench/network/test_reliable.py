@@ -188,7 +188,7 @@ def test_a_stall_that_the_back_off_explains_is_no_violation(reliable: bool, loss
     trial = bench.make_trial("raft", rate=20)
     record, family = run_trial(trial)[1], load_family("raft")
     names = ("liveness", "convergence", "election_safety")
-    failed = tuple(Verdict(name=name, verdict="invalid", reason="it failed", examined=1) for name in names)
+    failed = [Verdict(name=name, verdict="invalid", reason="it failed", examined=1) for name in names]
     lossy = msgspec.structs.replace(trial, network=Network(loss=loss, reliable=reliable))
     found = {each.name: each.verdict for each in all_verdicts(lossy, replace(record, verdicts=failed), family)}
     assert [found[name] for name in names] == [verdict, verdict, "invalid"]

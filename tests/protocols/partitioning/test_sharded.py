@@ -57,7 +57,7 @@ def test_pushed_tables_are_stale_less_often() -> None:
     "fault", [Crash(at=50 * MS, target="n4", down=600 * MS), LoseDisk(at=50 * MS, target="n4", down=10 * MS)]
 )
 def test_the_loss_of_a_proxy_costs_a_retry(fault: Any) -> None:
-    params = {"routing": "proxy", "proxies": 2}
+    params = {"routing": "proxy", "proxies": 2, "retry_s": 0.1}
     result, _ = run(params, Workload(clients=2, rate=100.0), nodes=4, faults=(fault,), duration=1000 * MS)
     assert result.operations.info == 0
     assert result.latency_s.max is not None and result.latency_s.max < 0.2
@@ -131,7 +131,7 @@ def test_a_router_finds_what_has_left_a_server_that_is_now_down(routing: str) ->
         Membership(at=10 * MS, target="n1", action="remove", node="n2"),
         Crash(at=200 * MS, target="n2", down=10_000 * MS),
     )
-    params = {"routing": routing, "partitions": 4, "operation_timeout_s": 0.5}
+    params = {"routing": routing, "partitions": 4, "operation_timeout_s": 0.5, "retry_s": 0.1}
     result, record = run(params, Workload(clients=1, keys=8, script=script), faults=faults, duration=1000 * MS)
     assert marks(record, "moved") and result.operations.info == 0
 

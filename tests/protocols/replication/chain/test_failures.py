@@ -67,7 +67,7 @@ def test_a_short_chain_commits_nothing_so_its_reserve_can_take_over() -> None:
 def test_a_read_that_times_out_goes_to_another_member() -> None:
     calls = [read(110 + each) for each in range(30)]
     _, record = played(calls, ["pause n2 at 100ms for 2s"], {"reads": "craq"}, duration=800 * MS)
-    assert 100 < max(took_ms(record, each) for each in range(30)) <= 102  # one retry, after 100 ms
+    assert 200 < max(took_ms(record, each) for each in range(30)) <= 202  # one retry, after 200 ms
 
 
 @pytest.mark.long

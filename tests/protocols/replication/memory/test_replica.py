@@ -32,7 +32,7 @@ def test_a_client_waits_for_the_only_replica_that_has_its_write(protocol: str, p
     """The client gives up at n2 and then at n3, which must not answer. n1 answers once n2 is back."""
     calls = [write(100, 1, 1), read(200, 1), read(1300, 1), read(3000, 1)]
     faults = ["cut n2-n1,n2-n3 at 50ms for 200ms", "crash n2 at 150ms for 2400ms"]
-    result, record = played(protocol, calls, faults, **params)
+    result, record = played(protocol, calls, faults, operation_timeout_s=1.0, retry_s=0.1, **params)
     assert result.violations == ()
     assert record.history.outcome[:4].tolist().count(0) == 2
     assert seen(record, 1, 2, 3) == [None, None, 1]

@@ -67,7 +67,7 @@ def test_a_restarted_client_still_waits_for_its_pending_write() -> None:
 
 def test_a_replica_that_is_cut_off_answers_reads_and_no_writes() -> None:
     calls = [write(100, 1, 2), read(400, 2), write(500, 2, 2), write(1000, 3, 0)]
-    _, record = played("sequential", calls, ["cut n3-n1,n3-n2 at 300ms for 1800ms"])
+    _, record = played("sequential", calls, ["cut n3-n1,n3-n2 at 300ms for 1800ms"], operation_timeout_s=1.0)
     assert [outcome == 0 for outcome in record.history.outcome[:4]] == [True, True, False, True]
 
 
