@@ -185,7 +185,7 @@ def same_requests(one: Seen, other: Seen) -> bool:
 
 def a_harmless_fault_changes_nothing(draw: Draw) -> Checks:
     length = draw.random.choice([1, 2])
-    calm, trial = draw.run(), draw.run(fault=f"slow-link n1 by 1us at 1s for {length}s")
+    calm, trial = draw.run(), draw.run(fault=f"slow-link n1 by 1us at 1s for {length}s clients all")
     if not same_requests(calm, trial):
         return
     untested = "no server suspected" in (calm.result.void_reason or "")  # any slow link tests a detector's accuracy

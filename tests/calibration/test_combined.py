@@ -133,7 +133,7 @@ def test_the_limit_on_requests_in_flight_is_overload_under_a_fault(monkeypatch: 
     [
         ["pause n1 at 2s for 1500ms"],
         ["surge by 4x at 500ms for 300ms every 1600ms"],
-        ["slow-link n1 by 200ms at 1s for 9s", "slow-link n1 by 300ms at 2s for 9s"],
+        ["slow-link n1 by 200ms at 1s for 9s clients all", "slow-link n1 by 300ms at 2s for 9s clients all"],
     ],
     ids=["a backlog that drains", "a surge that drained before", "ever slower links"],
 )
@@ -234,7 +234,9 @@ def test_repeats_share_their_stages() -> None:
 
 
 def test_a_closed_loop_has_no_offered_rate() -> None:
-    before, slow = SIMULATED.run(clients=4, latency=0.01, duration=3, fault="slow-link n1 by 10ms at 1s for 2s").stages
+    before, slow = SIMULATED.run(
+        clients=4, latency=0.01, duration=3, fault="slow-link n1 by 10ms at 1s for 2s clients all"
+    ).stages
     assert (before.offered_ops_s, slow.latency_s.p50) == (None, pytest.approx(0.04))
     assert (before.served_ops_s, slow.served_ops_s) == pytest.approx((200, 100), rel=0.02)
 

@@ -185,7 +185,9 @@ def test_the_restart_after_the_load_earns_nothing() -> None:
 
 
 def test_a_link_that_is_slow_until_the_end_keeps_nobody_waiting() -> None:
-    result, _ = run("raft", latency=0.001, duration=2, fault="slow-link leader by 20ms at 1s for 9s", **RAFT)
+    result, _ = run(
+        "raft", latency=0.001, duration=2, fault="slow-link leader by 20ms at 1s for 9s clients all", **RAFT
+    )
     assert (result.throughput_ops_s, result.latency_s.censored, result.fault_phases.throughput_loss) == (100, 0, 0)
     assert result.fault_phases.during.latency_s.p50 == pytest.approx(4 * 0.021)
 
@@ -195,7 +197,7 @@ STEADY = {"latency": 0.02, "rate": 100, "arrival": "constant", "duration": 3}
 
 @pytest.mark.parametrize("length_s", [0.6, 0.8, 0.9])
 def test_a_link_that_is_steadily_slow_loses_nothing(length_s: float) -> None:
-    result = SIMULATED.run(fault=f"slow-link n1 by 200ms at 1s for {length_s}s", **STEADY)
+    result = SIMULATED.run(fault=f"slow-link n1 by 200ms at 1s for {length_s}s clients all", **STEADY)
     assert result.fault_phases.throughput_loss == 0
 
 
@@ -207,7 +209,9 @@ def test_an_earlier_outage_does_not_excuse_the_last_one() -> None:
 
 def test_a_harmless_fault_does_not_hide_the_loss_of_another() -> None:
     """The pause holds up all but the last two of its 100 requests, and the slow link has ten more."""
-    result = SIMULATED.run(fault=["pause n1 at 1005ms for 1s", "slow-link n1 by 1ms at 1005ms for 1100ms"], **STEADY)
+    result = SIMULATED.run(
+        fault=["pause n1 at 1005ms for 1s", "slow-link n1 by 1ms at 1005ms for 1100ms clients all"], **STEADY
+    )
     assert result.fault_phases.throughput_loss == pytest.approx(98 / 110, abs=0.02)
 
 
@@ -216,7 +220,9 @@ def test_clients_that_ask_nothing_have_no_outage() -> None:
 
 
 def test_a_slow_link_is_no_outage_of_a_closed_loop() -> None:
-    result = SIMULATED.run(latency=0.001, clients=1, duration=1, fault="slow-link n1 by 20ms at 400ms for 300ms")
+    result = SIMULATED.run(
+        latency=0.001, clients=1, duration=1, fault="slow-link n1 by 20ms at 400ms for 300ms clients all"
+    )
     assert measure("longest_outage_s").read(result).best == 0
     assert measure("max_s").read(result).worst == pytest.approx(2 * 0.021)
 

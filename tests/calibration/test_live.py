@@ -33,7 +33,7 @@ def test_on_actors(system: System, case: str, ray_session: Any) -> None:
         ({"network": "ec2-2013"}, "max_s", 0.06),
         ({"bandwidth": 1e6, "value_bytes": 20_000, "write_share": 1}, "p50_s", 0.02),
         ({"loss": 0.2, "reliable": False}, "max_s", 0.2),  # A lost request is sent again after 200 ms.
-        ({"fault": "slow-link servers by 30ms at 0s for 9s"}, "p50_s", 0.06),
+        ({"fault": "slow-link servers by 30ms at 0s for 9s clients all"}, "p50_s", 0.06),
     ],
     ids=lambda each: next(iter(each)) if isinstance(each, dict) else "",
 )

@@ -45,7 +45,7 @@ def test_a_stored_trial_keeps_its_reading() -> None:
 
 
 def test_waiting_for_a_slow_replica_shortens_no_outage() -> None:
-    options = {"latency": "1ms", "rate": 200, "duration": 1, "fault": "slow-link n3 by 50ms at 0s for 2s"}
+    options = {"latency": "1ms", "rate": 200, "duration": 1, "fault": "slow-link n3 by 50ms at 0s for 2s clients all"}
     two, three = (run("leaderless", param={"write_level": level}, **options)[0] for level in (2, 3))
     assert figure_of(two, LONGEST_OUTAGE) <= figure_of(three, LONGEST_OUTAGE)
     assert range_of(two, LONGEST_OUTAGE)[0] <= range_of(three, LONGEST_OUTAGE)[1]
@@ -63,7 +63,7 @@ def test_a_client_of_a_closed_loop_that_is_cut_off_again_and_again() -> None:
 def test_ordinary_retries_are_no_outage_and_need_no_repair(load: dict[str, Any]) -> None:
     options = {"latency": 0.02, "loss": 0.03, "reliable": False, "duration": 3, "param": {"retry_s": 0.2}, **load}
     for seed in range(5):
-        row = flat(SIMULATED.run(seed=seed, fault="slow-link n1 by 1us at 1s for 9s", **options))
+        row = flat(SIMULATED.run(seed=seed, fault="slow-link n1 by 1us at 1s for 9s clients all", **options))
         assert [row[name] for name in (LONGEST_OUTAGE, BACK_TO_NORMAL, "latency_censored")] == [0, 0, 0]
 
 
@@ -71,7 +71,10 @@ def test_retries_that_are_open_when_the_load_ends_are_served() -> None:
     """The first client is cut off for good, so only its requests are unserved. A fifth of the others need a retry."""
     options = {"rate": 200, "arrival": "constant", "clients": 2, "duration": 3, "param": {"retry_s": 0.1}}
     result = SIMULATED.run(
-        latency=0.001, fault=["cut c1-n1 at 1s for 9s", "lossy-link n1 by 0.1 at 1s for 9s"], reliable=False, **options
+        latency=0.001,
+        fault=["cut c1-n1 at 1s for 9s", "lossy-link n1 by 0.1 at 1s for 9s clients all"],
+        reliable=False,
+        **options,
     )
     assert 150 <= result.operations.info <= 200
 
@@ -97,7 +100,7 @@ def test_timeouts_behind_a_saturated_lock_are_overload(rate: int, overloaded: bo
     assert overloaded or not detected(result, LONGEST_OUTAGE)
 
 
-@pytest.mark.parametrize("fault", [[], "slow-link n1 by 1us at 1s for 1s"], ids=["calm", "harmless fault"])
+@pytest.mark.parametrize("fault", [[], "slow-link n1 by 1us at 1s for 1s clients all"], ids=["calm", "harmless fault"])
 def test_a_queue_that_grows_behind_a_saturated_lock_is_overload_before_any_timeout(fault: Any) -> None:
     """A handover takes a round trip of 40 ms, so the lock serves at most 25 of the 30 requests per second."""
     options = {"rate": 30, "arrival": "constant", "keys": 1, "latency": 0.02, "param": {"operation_timeout_s": 60}}
@@ -122,7 +125,10 @@ def test_the_ordinary_request_of_a_distant_client_is_no_outage(fault: Any, outag
 def test_the_busy_periods_of_a_queue_are_no_recovery_but_a_slower_link_is(delay: str, least: int, most: int) -> None:
     """The server is busy 60% of the time, so slow requests come in runs. A link that is 15 ms slower adds 30 ms."""
     options = {"nodes": 1, "param": {"work_s": 0.005}, "rate": 120, "latency": "1ms", "duration": 3}
-    trials = [run("ring", fault=f"slow-link n1 by {delay} at 1s for 1s", seed=at, **options)[0] for at in range(10)]
+    trials = [
+        run("ring", fault=f"slow-link n1 by {delay} at 1s for 1s clients all", seed=at, **options)[0]
+        for at in range(10)
+    ]
     assert least <= sum(detected(each, BACK_TO_NORMAL) for each in trials) <= most
 
 

@@ -120,7 +120,7 @@ def test_a_slow_link_between_all_servers_equals_a_longer_latency(setup: Setup, m
     The link is quick again for the requests that are open at the end, so the load is long enough to make them few.
     """
     common = {"duration": 2 * DURATION_S + 0.4, "warmup": 0.4}
-    slowed = setup.run(fault=f"slow-link servers by {more_ms}ms at 0s for 9s", **common)
+    slowed = setup.run(fault=f"slow-link servers by {more_ms}ms at 0s for 9s clients all", **common)
     longer = setup.run(latency=f"{setup.delay_ms + more_ms}ms", **common)
     assert_agree(slowed, longer, setup.exact)
 
@@ -130,7 +130,7 @@ FAULTS = st.lists(
         [
             "pause n1 at 400ms for 200ms",
             "crash n2 at 500ms for 200ms",
-            "slow-link n3 by 10ms at 900ms for 200ms",
+            "slow-link n3 by 10ms at 900ms for 200ms clients all",
             "crash majority at 1200ms",
         ]
     ),

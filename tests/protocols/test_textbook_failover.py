@@ -131,7 +131,7 @@ def test_a_sticky_client_returns_to_its_own_replica() -> None:
 
 @pytest.mark.parametrize("delay", ["30ms", "300ms"])
 def test_epaxos_clients_leave_a_replica_while_its_links_are_slow(delay: str) -> None:
-    slow = f"slow-link n1 by {delay} at {BEGIN_S}s for {END_S - BEGIN_S}s"
+    slow = f"slow-link n1 by {delay} at {BEGIN_S}s for {END_S - BEGIN_S}s clients all"
     frame = requests("epaxos", [slow], conflict_share=0)
     assert late(frame, FAILED_OVER_S, END_S - PROMPT_S) == []
     assert set(between(frame, RETURNED_S, DURATION_S).server) == {"n1", "n2", "n3"}

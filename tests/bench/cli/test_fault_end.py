@@ -50,7 +50,8 @@ def test_a_pause_that_ends_during_a_failover_is_not_marked(tmp_path):
 
 def test_the_first_table_explains_only_the_marks_that_it_shows(tmp_path):
     """The worst outage is equal in both rows and has a mark, but the column of the service says it instead."""
-    how = {"runtime": "sim", "seeds": 1, "jobs": 1, "rate": 100, "duration": 6, "fault": "isolate leader at 1s for 4s"}
+    fault = "isolate leader at 1s for 4s clients random"
+    how = {"runtime": "sim", "seeds": 1, "jobs": 1, "rate": 100, "duration": 6, "fault": fault}
     result = run_sweep("raft", {"election_timeout_s": ["150ms", "300ms"]}, out=tmp_path, **how)
     table = brief_table(summarize(result))
     assert "serves in part" in table.legend and "†" not in table.text(100) + table.legend

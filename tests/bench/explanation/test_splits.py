@@ -171,14 +171,14 @@ def test_one_slow_link_is_not_blamed_on_one_of_its_ends() -> None:
     assert found.places_s["on the link between n1 and n2"] == pytest.approx(2 * 0.020)
 
 
-@pytest.mark.parametrize("fault", ["pause servers at 500ms for 100ms", "isolate leader at 500ms for 1s"])
+@pytest.mark.parametrize("fault", ["pause servers at 500ms for 100ms", "isolate leader at 500ms for 1s clients random"])
 def test_the_wait_for_the_end_of_a_fault_is_blamed_on_neither_cpus_nor_retries(fault: str) -> None:
     found = split_of(light("raft", 0.25, write_share=1, rate=100, clients=8, duration=2, fault=fault))
     assert max(found.places_s, key=found.places_s.__getitem__) == FAULT
 
 
 def test_a_retry_timer_that_outlasts_a_fault_is_its_own_cause() -> None:
-    options = {"param": {"retry_s": "1s"}, "fault": "isolate leader at 500ms for 900ms"}
+    options = {"param": {"retry_s": "1s"}, "fault": "isolate leader at 500ms for 900ms clients random"}
     found = split_of(light("raft", 0.25, write_share=1, rate=50, clients=8, duration=2.5, **options))
     assert max(found.places_s, key=found.places_s.__getitem__) == "waiting for the clients' timer retry"
 

@@ -54,9 +54,9 @@ def test_it_takes_every_kind_of_fault_and_leaves_nothing_behind(name: str, disk:
         pytest.skip(reason)
     healed = 4 + failover_s
     faults = (
-        "slow-link leader by 20ms at 1s for 1s",
+        "slow-link leader by 20ms at 1s for 1s clients all",
         "pause leader at 2500ms for 300ms",
-        f"isolate leader at 4s for {failover_s}s",
+        f"isolate leader at 4s for {failover_s}s clients random",
         f"crash leader at {healed + 1}s for 4s",  # a power loss would wait for a member that is restarting
         f"power-loss at {healed + 3}s for 500ms",
     )

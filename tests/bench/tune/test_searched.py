@@ -80,7 +80,7 @@ def test_the_slowest_link_follows_from_two_round_trips(tmp_path: Path) -> None:
     """Four hops of 2 ms and 10 ms each take 48 ms, so a bound of 50 ms allows about 10 ms."""
     run = bench.run_study(
         "raft", {"delay": "1ms..40ms"}, want="p50 <= 50ms, then highest delay", rate=50, duration=1, latency="2ms",
-        fault="slow-link leader by {delay} at 0s for 1s", candidates=12, confirm=5, out=tmp_path, **QUICK,
+        fault="slow-link leader by {delay} at 0s for 1s clients all", candidates=12, confirm=5, out=tmp_path, **QUICK,
     )  # fmt: skip
     assert run.best == {"delay_s": pytest.approx(0.01, rel=0.06)}
     assert str(run).startswith("The system withstands the fault with delay ")

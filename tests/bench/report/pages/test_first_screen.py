@@ -138,7 +138,8 @@ def test_a_bare_sweep_fits_a_screen() -> None:
 
 
 def test_a_fault_is_named_as_it_was_typed_with_the_outage_that_it_caused(tmp_path: Path) -> None:
-    axes, load = {"fault": ["none", "isolate leader at 500ms for 1s"]}, {"rate": 50, "latency": "1ms", "duration": 2}
+    fault = "isolate leader at 500ms for 1s clients random"
+    axes, load = {"fault": ["none", fault]}, {"rate": 50, "latency": "1ms", "duration": 2}
     top = opening(bench.run_sweep("raft", axes, runtime="sim", seeds=1, jobs=1, out=tmp_path, **load), "", None)
-    assert top.lead.startswith("With 'isolate leader at 500ms for 1s', some requests wait or fail.")
+    assert top.lead.startswith(f"With '{fault}', some requests wait or fail.")
     assert "unserved, outage " in top.first_table.rows[1][1].below

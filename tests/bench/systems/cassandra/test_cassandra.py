@@ -193,7 +193,11 @@ def test_a_power_loss_takes_quorum_writes_unless_they_wait_for_the_commit_log(sy
 @real
 @pytest.mark.parametrize(("variant", "fields"), [("v1", {}), ("v2", {"link": "packets"})])
 def test_lightweight_transactions_are_linearizable(variant: str, fields: dict[str, Any]) -> None:
-    faults = ("isolate n1 at 2s for 3s", "pause n2 at 7s for 2s", "isolate n3 at 10s for 2s")
+    faults = (
+        "isolate n1 at 2s for 3s clients random",
+        "pause n2 at 7s for 2s",
+        "isolate n3 at 10s for 2s clients random",
+    )
     result, record = run(FEW, 14, {**PAXOS, "paxos_variant": variant}, *faults, network=APART, **fields)
     assert result.verdict == result.checks["linearizable"] == "valid"
     assert ((record.history.function == CAS) & (record.history.outcome == OK)).sum() > 3

@@ -121,7 +121,7 @@ def test_a_failover_loses_no_write(fault: str) -> None:
 @real
 @pytest.mark.parametrize("reads", ["default", "consistent", "stale"])
 def test_reads_are_stale_only_where_that_was_asked_for(reads: str) -> None:
-    result, _ = run(5, FEW_KEYS, ["isolate follower at 1s for 4s"], reads=reads, raft_multiplier=2)
+    result, _ = run(5, FEW_KEYS, ["isolate follower at 1s for 4s clients random"], reads=reads, raft_multiplier=2)
     assert (result.harm["stale_reads"].count > 0) == (reads == "stale")
 
 
@@ -194,7 +194,7 @@ def test_gossip_declares_a_dead_server_dead() -> None:
 def test_gossip_recovers_from_a_partition() -> None:
     times = {"probe_interval_s": 0.5, "probe_timeout_s": 0.25}
     workload = Workload(clients=2, rate=10.0, keys=3)
-    result, record = run(9, workload, ["isolate n3 at 1s for 8s"], "consul-gossip", **times)
+    result, record = run(9, workload, ["isolate n3 at 1s for 8s clients random"], "consul-gossip", **times)
     assert result.checks["opinions"] == "valid"
     assert {("n1", "n3"), ("n2", "n3")} <= {
         (m.node, m.fields["subject"]) for m in record.marks if m.name == DEEMED_DOWN

@@ -147,7 +147,7 @@ def test_a_nemesis_raises_no_false_alarm(seed: int) -> None:
     ("seconds", "faults"),
     [
         (20, ("crash leader at 5s for 3s",)),
-        (20, ("isolate leader at 5s for 9s",)),
+        (20, ("isolate leader at 5s for 9s clients random",)),
         # Each client has 8 s to return. A crash of one that is still down would make the trial void.
         (34, tuple(f"crash c{turn % 4 + 1} at {4 + 2 * turn}s for 200ms" for turn in range(14))),
     ],
@@ -166,7 +166,7 @@ def test_each_record_is_counted_exactly_once(seconds: int, faults: tuple[str, ..
 @real
 def test_with_acks_1_an_isolated_leader_loses_what_it_acknowledges() -> None:
     params = {"acks": "1", "brokers": 3, "controllers": 1, "eligible_leader_replicas": False, "flush_interval_s": 1.0}
-    result, _ = run(10, "isolate leader at 1s for 8s", load=WRITES, nodes=4, params=params)
+    result, _ = run(10, "isolate leader at 1s for 8s clients random", load=WRITES, nodes=4, params=params)
     assert result.leader_changes >= 1
     assert result.harm["lost_writes"].count > 30
 

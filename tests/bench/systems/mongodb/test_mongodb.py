@@ -105,7 +105,7 @@ def test_it_answers_as_a_register_does() -> None:
 @real
 @pytest.mark.parametrize(("w", "loses"), [(1, True), ("majority", False)])
 def test_a_primary_that_is_cut_off_loses_writes_unless_they_wait_for_a_majority(w: int | str, loses: bool) -> None:
-    result = run(MANY, 14, "isolate leader at 2s for 10s", w=w)
+    result = run(MANY, 14, "isolate leader at 2s for 10s clients random", w=w)
     assert result.verdict == "valid"
     lost = result.harm["lost_writes"]
     assert lost.of > 30

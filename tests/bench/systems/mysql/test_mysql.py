@@ -97,7 +97,7 @@ def run(seconds: int, workload: Workload, *faults: str, **params: Any) -> tuple[
 
 @real
 def test_a_group_loses_nothing_when_its_primary_is_cut_off() -> None:
-    result, record = run(16, WRITES, "isolate leader at 2s for 12s", **QUICK)
+    result, record = run(16, WRITES, "isolate leader at 2s for 12s clients random", **QUICK)
     assert len({name for _, name in record.leaders}) > 1
     assert result.harm["lost_writes"].count == 0 < result.harm["lost_writes"].of
 
@@ -155,7 +155,9 @@ def test_a_secondary_that_lags_answers_stale_reads_unless_they_wait(level: str, 
 @real
 def test_several_primaries_lose_no_write_to_the_same_rows() -> None:
     """The delay makes transactions at different members conflict, and certification aborts all but one of them."""
-    result, _ = run(5, CONTENDED, "slow-link n1 by 30ms at 1s for 4s", group_replication_single_primary_mode=False)
+    result, _ = run(
+        5, CONTENDED, "slow-link n1 by 30ms at 1s for 4s clients all", group_replication_single_primary_mode=False
+    )
     assert result.operations.info > 0
     assert result.harm["lost_writes"].count == 0 < result.harm["lost_writes"].of
 

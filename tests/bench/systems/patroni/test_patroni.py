@@ -25,7 +25,7 @@ from tests.bench.systems.clusters import starts
 SECOND = 1_000_000_000
 FAST = {"ttl_s": 20, "loop_wait_s": 2, "retry_timeout_s": 3}
 STRICT = {"synchronous_mode": "on", "synchronous_mode_strict": True}
-ISOLATED = "isolate leader at 2s for 26s"
+ISOLATED = "isolate leader at 2s for 26s clients random"
 
 
 real = starts("patroni")

@@ -255,7 +255,9 @@ def test_there_is_a_proxy_only_where_the_trial_needs_it() -> None:
     assert need("etcd", "cut n1-n2 at 1s for 1s") == MEMBERS_ONLY
     assert need("etcd", "cut c1-n2 at 1s for 1s") == CLIENTS_ONLY
     assert need("etcd", "isolate clients at 1s for 1s") == CLIENTS_ONLY
-    assert need("etcd", "isolate leader at 1s for 1s") == ALL, "clients fall on random sides, as everywhere"
+    assert need("etcd", "isolate leader at 1s for 1s") == MEMBERS_ONLY
+    assert need("etcd", "slow-link leader by 5ms at 1s for 1s") == MEMBERS_ONLY
+    assert need("etcd", "isolate leader at 1s for 1s clients random") == ALL
     assert need("etcd", network=Network(latency=Constant(MS))) == ALL
     assert need("etcd", network=Network(latency=Constant(MS), client_latency=Constant(0))) == MEMBERS_ONLY
     assert need("etcd", network=Network(client_latency=Constant(MS))) == CLIENTS_ONLY

@@ -37,7 +37,7 @@ def run(fault: str, seconds: int, load: Workload = MANY, then: tuple[str, ...] =
 
 @real
 def test_an_isolated_master_loses_writes() -> None:
-    result = run("isolate leader at 1s for 8s", 10)
+    result = run("isolate leader at 1s for 8s clients random", 10)
     assert result.leader_changes >= 1
     assert result.harm["lost_writes"].count > 0
 
@@ -60,7 +60,7 @@ def test_slots_move_under_load_without_an_anomaly() -> None:
 @real
 def test_a_move_ends_although_its_source_is_replaced() -> None:
     """The source opens the first slot, and cannot send its keys."""
-    assert run("isolate n1 at 2s for 8s", 10, then=("action move-slots at 2200ms",)).leader_changes >= 1
+    assert run("isolate n1 at 2s for 8s clients random", 10, then=("action move-slots at 2200ms",)).leader_changes >= 1
 
 
 async def _half_moved() -> None:

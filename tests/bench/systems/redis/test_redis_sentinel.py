@@ -18,7 +18,7 @@ from tests.bench.systems.clusters import starts
 NAME = "redis-sentinel"
 SECOND = 1_000_000_000
 MANY = Workload(clients=8, keys=100_000, rate=50)
-CUT = "isolate leader at 1s for 8s"
+CUT = "isolate leader at 1s for 8s clients random"
 
 
 real = starts(NAME)
@@ -65,7 +65,7 @@ def test_min_replicas_to_write_limits_the_loss_to_its_lag() -> None:
 def test_a_lock_has_two_holders_in_a_partition() -> None:
     """The lock outlasts the run, so no overlap comes from its expiry."""
     load = Workload(clients=8, keys=1, kind="lock", rate=8)
-    result = run("isolate leader at 0ms for 9s", 9, load, lock_work_s=0.1, lock_ttl_s=12.0)
+    result = run("isolate leader at 0ms for 9s clients random", 9, load, lock_work_s=0.1, lock_ttl_s=12.0)
     assert result.harm["double_holds"].count > 0
 
 

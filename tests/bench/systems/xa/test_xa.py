@@ -139,7 +139,7 @@ ONE_TOLD = (
         ("transfers", ONE_TOLD),
         ("list-append", ("crash n2 at 1s for 500ms", "crash n3 at 4s for 500ms")),
         ("bank", ("pause n2 at 1s for 2s", "pause n1 at 5s for 1s")),
-        ("bank", ("partition isolate n3 at 1s for 2s", "cut n1>n2 at 4s for 1s")),
+        ("bank", ("partition isolate n3 at 1s for 2s clients random", "cut n1>n2 at 4s for 1s")),
     ],
     ids=["coordinator", "coordinator-lists", "coordinator-shop", "one-told", "databases", "pauses", "partitions"],
 )
