@@ -81,7 +81,7 @@ def kept(stored: Derived, needed: Derived, aim: Aim) -> Derived:
     """The values of a resumed folder, without those that do not suit the cells that it has now."""
     suits = {
         "duration": (stored.duration or 0) >= (needed.duration or 0),
-        "keys": (stored.keys or 0) >= (needed.keys or 0),
+        "keys": needed.keys in (None, stored.keys),  # more keys would hide the conflicts that few are chosen for
         "rate": 0 < (stored.rate or 0) <= needed.rate if needed.rate else not (stored.rate and aim.throughput),
     }
     return Derived.of({name: value for name, value in stored.values().items() if suits[name]})

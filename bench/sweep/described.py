@@ -63,6 +63,7 @@ def settled(sweep: Sweep, given: Spec[Options]) -> tuple[Sweep, Options]:
         "where": _both(built["where"], sweep.where),
         "stated": (*built["stated"], *sweep.stated),
         "conditions": (*built["conditions"], *sweep.conditions),
+        "choose": tuple(name for name in sweep.choose if name in built["grid"]),  # an option may have replaced an axis
     }
     return replace(sweep, **built, spec=None), options
 

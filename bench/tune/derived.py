@@ -19,7 +19,7 @@ def with_shared(study: Study) -> Study:
     """The study, all of whose trials take the same derived values."""
     if study.trial is None:
         return study
-    named = [(each.figure, each.at_most) for each in study.constraints]
+    named: list[tuple[object, float | None]] = [(each.figure, each.at_most) for each in study.constraints]
     named += [(each.figure, None) for each in study.objectives if not study.want]
     aim = aim_of(study.want, [(name, limit) for name, limit in named if isinstance(name, str)])
     return replace(study, shared=shared_by(list(_at_corners(study)), aim))

@@ -72,7 +72,7 @@ def test_a_server_that_never_catches_up_has_a_lower_bound_and_is_never_0() -> No
 @pytest.mark.parametrize("protocol", LOGS)
 def test_a_server_catches_up_only_after_its_links_are_back(protocol: str) -> None:
     faults = ["crash follower1 at 200ms for 200ms", "cut follower1-servers at 300ms for 1s"]
-    assert 0.9 < catch_up_s(protocol, latency=0.001, rate=50, duration=3, fault=faults) < 2.6
+    assert 0.9 < catch_up_s(protocol, nodes=3, latency=0.001, rate=50, duration=3, fault=faults) < 2.6
 
 
 @live

@@ -277,7 +277,7 @@ def test_stale_reads_follow_from_the_lag_of_a_replica() -> None:
 
 
 def test_a_load_of_reads_has_a_speed_but_no_verdict() -> None:
-    result, _ = run("raft", latency=0.005, rate=100, arrival="constant", workload="ycsb-c")
+    result, _ = run("raft", latency=0.005, rate=100, arrival="constant", workload="read-only", preload=False)
     assert (result.verdict, result.exit_code()) == ("unknown", 3)
     assert measure("throughput_ops_s").of([result]).value == 100
     assert measure("p50_s").of([result]).value == pytest.approx(0.02)

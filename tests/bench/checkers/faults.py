@@ -93,8 +93,10 @@ FAULTS: dict[str, Fault] = {
         "object.queues", "<= np.arange(len(due))", "< 1", "lines of a queue"
     ),
     "queue: an empty dequeue waits for no left-over value": Fault(
-        "object.queues", 'free &= np.searchsorted(entered, instants, side="left") <=', "free &= 0 <=",
-        "lines of a queue"
+        "object.queues",
+        'free &= np.searchsorted(entered, instants, side="left") <=',
+        "free &= 0 <=",
+        "lines of a queue",
     ),
     "stack: touching values overlap": Fault(
         "object.stacks", "begins[1:] >= np.max", "begins[1:] > np.max", "lines of a stack"

@@ -215,7 +215,7 @@ def test_a_script_may_declare_its_own_protocol(bench):
 def test_a_study_is_that_of_the_command_and_takes_its_overrides():
     study = Study.of("raft", {"max_entries": (1, 64)}, across={"latency": ["1ms", "5ms"]}, rate=100, candidates=8)
     own = resolve(study, TuneOptions())
-    assert own.command == "raft max_entries=1..64 --duration 2 --rate 100 --across latency=1ms,5ms"
+    assert own.command == "raft max_entries=1..64 --rate 100 --across latency=1ms,5ms"
     given = parse_study(["max_entries=2..4", "--latency", "3ms", "--runtime", "sim"])
     changed = resolve(*described.settled(study, given))
     assert changed.command == "raft max_entries=2..4 --duration 2 --rate 100 --latency 3ms"

@@ -48,9 +48,9 @@ def test_an_axis_reaches_only_the_variants_whose_protocol_has_it():
 
 
 def test_its_load_and_network_replace_those_for_all_trials():
-    found = cells(["vr"], ["far: raft latency=50ms rate=20", "busy: raft threads=2"], latency="1ms", rate=100.0)
+    found = cells(["vr"], ["far: raft latency=50ms rate=50", "busy: raft threads=2"], latency="1ms", rate=100.0)
     assert found["protocol vr"] == cells(["vr", "raft"], [], latency="1ms", rate=100.0)["protocol vr"]
-    assert found["protocol far"] == cells(["vr", "raft"], [], latency="50ms", rate=20.0)["protocol raft"]
+    assert found["protocol far"] == cells(["vr", "raft"], [], latency="50ms", rate=50.0)["protocol raft"]
     assert found["protocol busy"] == cells(["vr", "raft"], [], latency="1ms", threads=2)["protocol raft"]
 
 

@@ -58,7 +58,7 @@ def test_several_generators_share_the_arrivals_of_one():
 @pytest.mark.parametrize(
     ("options", "error"),
     [
-        ({"fault": "surge by 2x at 1s for 1s"}, "a closed loop has none: give --rate"),
+        ({"clients": 2, "fault": "surge by 2x at 1s for 1s"}, "a closed loop has none: give --rate"),
         ({"rate": 10, "fault": ["ramp to 20 at 0s for 2s", "ramp to 30 at 1s for 2s"]}, "overlap"),
         ({"rate": 10, "fault": "surge by -2x at 1s for 1s"}, "a factor of 0 or more"),
         ({"rate": 10, "fault": "surge by 1e308x at 1s for 1s"}, "the rate of a surge or ramp"),

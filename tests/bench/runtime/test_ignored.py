@@ -30,7 +30,7 @@ OPTIONS: dict[str, dict[str, Any]] = {
     **{
         name: {name: value}
         for name, value in {
-            "nodes": 5, "clients": 2, "threads": 2, "duration": 3, "warmup": "100ms", "liveness": 3, "rate": 7,
+            "nodes": 5, "clients": 2, "threads": 2, "duration": 4, "warmup": "100ms", "liveness": 3, "rate": 7,
             "workload": "ycsb-a", "mix": "read=0.5,write=0.5", "keys": 3, "distribution": "hotspot", "zipf": 1.1,
             "value_bytes": 64, "network": "ec2-2013", "latency": "1ms", "client_latency": "1ms",
             "trace_order": "random", "reliable": True,

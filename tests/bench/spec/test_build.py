@@ -53,11 +53,6 @@ def test_defaults():
     assert trial == Trial(protocol="raft", duration=SECOND)
 
 
-def test_faults_take_a_longer_load_by_default():
-    assert trial_of("bench run raft --nemesis").duration == 5 * SECOND
-    assert trial_of("bench run raft --runtime ray").duration == 10 * SECOND
-
-
 def test_load_options():
     workload = trial_of("bench run raft --rate 500 --arrival constant --workload ycsb-b --keys 100 --zipf 1.2").workload
     assert (workload.rate, workload.arrival, workload.mix, workload.keys) == (500.0, "constant", PRESETS["ycsb-b"], 100)
@@ -98,7 +93,7 @@ def test_torture_is_drawn_from_the_seed():
         ("raft --duration -1", "--duration '-1' is not a duration"),
         ("raft --duration 1e999", "--duration '1e999' is not a duration"),
         ("raft --duration 0", "duration 0 s is out of range: above 0"),
-        ("raft --warmup 2", "warmup 2 s is out of range"),
+        ("raft --warmup 2 --duration 1", "warmup 2 s is out of range"),
         ("raft --rate -5", "rate -5 is out of range: operations per second, above 0"),
         ("raft --arrival constant", "--arrival applies only to an open loop: give --rate too"),
         ("raft --keys 0", "keys 0 is out of range"),
@@ -117,7 +112,7 @@ def test_torture_is_drawn_from_the_seed():
         ("raft --bandwidth -1", "bandwidth -1 is negative"),
         ("raft --fault 'crsh n1 at 1s'", "unknown fault 'crsh': did you mean 'crash'?"),
         ("raft --fault 'crash n9 at 1s'", "fault 'crash n9 at 1s': unknown target 'n9': the servers are n1 to n3"),
-        ("raft --fault 'crash n1 at 9s'", "is later than the load, which ends at 5s: raise --duration"),
+        ("raft --duration 5 --fault 'crash n1 at 9s'", "is later than the load, which ends at 5s: raise --duration"),
         ("raft --runtime ray --fault 'stall n1 at 1s for 1s'", "exists in the simulator only"),
         ("raft --nemesis crsh", "unknown fault kind 'crsh': did you mean 'crash'?"),
         ("raft --runtime ray --nemesis stall", "exists in the simulator only"),

@@ -15,6 +15,8 @@ import bench
 from bench.errors import UsageError
 from bench.hidden import hide
 from bench.spec.command_lines import parse_study, parse_sweep
+from bench.spec.layers import Spec
+from bench.spec.trial_options import TrialOptions
 from bench.sweep import Options, Precision, Sweep, Threshold, preparing
 from bench.sweep.described import settled
 from bench.sweep.loading import of_protocols
@@ -205,3 +207,9 @@ def test_a_parameter_takes_a_timedelta() -> None:
     given = {"heartbeat_s": TEN, "election_timeout_s": (10 * TEN, 10 * TWENTY)}
     assert bench.make_trial("raft", param=given).params == {"heartbeat_s": 0.01, "election_timeout_s": (0.1, 0.2)}
     assert Sweep.of("raft", {"heartbeat_s": [TEN, TWENTY]}).grid == {"heartbeat_s": [0.01, 0.02]}
+
+
+def test_an_option_may_replace_the_axis_that_a_script_chooses() -> None:
+    sweep = Sweep.of("raft", {"nodes": [3, 5], "rate": [50, 100]}, choose="nodes", runtime="sim")
+    replaced, _ = settled(sweep, Spec(Options(), (), TrialOptions(nodes=3)))
+    assert (replaced.choose, [cell.template.nodes for cell in replaced.cells()]) == ((), [3, 3])

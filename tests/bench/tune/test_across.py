@@ -10,6 +10,7 @@ from bench import run_study
 from bench.errors import UsageError
 from bench.faults.notation import format_fault
 from bench.tune import Choice, Constraint, Objective, Study
+from bench.tune.options import resolve
 from tests.bench.spec.describing import protocol_study
 
 PAUSE = "pause leader at 300ms for {stall}"
@@ -61,12 +62,12 @@ def test_a_candidate_must_mean_the_same_under_every_condition(tmp_path):
 
 def test_the_trials_of_a_protocol_have_each_condition_and_one_length():
     across = ["stall=100ms,2s", "latency=1ms,40ms"]
-    study = protocol_study(["raft"], ["nodes=3,5"], {"fault": (PAUSE,)}, across=across, runtime="ray")[0]
+    study = resolve(*protocol_study(["raft"], ["nodes=3,5"], {"fault": (PAUSE,)}, across=across, runtime="ray"))
     trials = [study.build(point, 1) for point in study.under_each({"nodes": 3})]
     assert [(format_fault(each.faults[0]).split()[-1], each.network.latency.delay) for each in trials] == [
         (stall, delay) for stall in ("100ms", "2s") for delay in (1_000_000, 40_000_000)
     ]
-    assert {each.duration for each in trials} == {3_800_000_000}
+    assert {each.duration for each in trials} == {5_000_000_000}
 
 
 @pytest.mark.long

@@ -35,7 +35,12 @@ def test_the_lower_end_of_a_range_is_searched_on_actors() -> None:
     study = built("raft", "election_timeout_s=50ms..1s nodes=5", fault=("crash leader at 3s for 1s",))
     assert study.parameters == {"election_timeout_s": Real(0.05, 1.0, log=True)}
     trial = study.build({"election_timeout_s": 0.4}, 7)
-    assert (trial.runtime, trial.nodes, trial.seed, trial.duration) == ("ray", 5, 7, 5.5e9)
+    assert (trial.runtime, trial.nodes, trial.seed, trial.duration) == (
+        "ray",
+        5,
+        7,
+        9e9,
+    )  # 3 s, two timeouts of 2 s, 1.5 s
     assert tuple(trial.params["election_timeout_s"]) == (0.4, 0.8) and "lower end" in study.stated[0]
     assert [each.point for each in study.defaults] == [{"election_timeout_s": 0.15}]
 

@@ -43,7 +43,7 @@ def test_a_placeholder_is_searched_in_trials_that_outlast_its_longest_value() ->
     trial = study.build({"stall_s": 0.25}, 1)
     assert (trial.faults, trial.duration) == (
         bench.make_trial("raft", fault="pause leader at 1s for 250ms").faults,
-        4.5e9,
+        6e9,
     )
 
 

@@ -57,7 +57,7 @@ def test_only_one_key_is_shared_and_it_gets_that_share(share: float) -> None:
         ({"conflict_share": 0, "keys": 3}, "--conflict-share already chooses the keys: give it or --keys"),
         ({"conflict_share": 0.1, "zipf": 0.9}, "or --zipf"),
         ({"conflict_share": 0.1, "distribution": "hotspot"}, "or --distribution"),
-        ({"conflict_share": 0.1, "workload": "ycsb-d"}, "cannot also be latest"),
+        ({"conflict_share": 0.1, "workload": Workload(distribution="latest")}, "cannot also be latest"),
         ({"conflict_share": 0.1, "workload": "queue"}, "only to workloads of registers"),
         ({"value_bytes": "1Kb"}, "is not a size"),
         ({"value_bytes": "0.1KiB"}, "not a whole number of bytes"),

@@ -143,8 +143,8 @@ def test_mistakes_in_a_declaration_or_a_trial_are_named() -> None:
     ("given", "duration"),
     [
         ({"param": ("election_timeout_s=10",)}, "5"),
-        ({"fault": ("crash leader at 2s",)}, "5"),
-        ({"fault": ("crash leader at 2s",), "param": ("election_timeout_s=10",)}, "23"),
+        ({"fault": ("crash leader at 2s",)}, "6"),  # two election timeouts, and 1.5 s to recover
+        ({"fault": ("crash leader at 2s",), "param": ("election_timeout_s=10",)}, "24"),
         ({"fault": ("crash leader at 2s",), "param": ("election_timeout_s=10",), "duration": "4"}, "4"),
     ],
 )
