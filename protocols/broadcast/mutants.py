@@ -80,7 +80,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="orders",
         edits=(("ctx.broadcast(Data((numbered,)))", "ctx.broadcast(Data((numbered,)), early=True)"),),
         caught_by=("broadcast", "convergence"),
-        seed=1,
+        seed=2,
         params={"order": "sequencer"},
     ),
     Mutant(
@@ -107,7 +107,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="orders",
         edits=(('            ctx.persist("clock", time)\n', ""),),
         caught_by=("broadcast",),
-        seed=5,
+        seed=13,
         extremes=(),
         params={"order": "timestamps"},
     ),

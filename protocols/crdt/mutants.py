@@ -57,7 +57,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(('order="causal"', 'order="fifo"'),),
         caught_by=(*VALUES, "non-negative"),
         params={**OPERATIONS, "set_type": "orswot"},
-        seed=3,
+        seed=6,
     ),
     Mutant(
         name="operation-applied-twice",

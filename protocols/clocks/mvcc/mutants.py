@@ -59,7 +59,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="owner",
         edits=(("        elif not self._waits(ctx, key, times[visible - 1], source, message):\n", "        else:\n"),),
         caught_by=("linearizable",),
-        seed=24,
+        seed=26,
         params=WAITING,
     ),
     Mutant(

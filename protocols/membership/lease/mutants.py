@@ -25,7 +25,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="server",
         edits=(("now + self.config.waited if self.promised != NOBODY else 0", "0"),),
         caught_by=("one_holder", "linearizable"),
-        seed=5,
+        seed=1,
         extremes=(),
     ),
     Mutant(
@@ -68,7 +68,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="server",
         edits=(("        if len(self.restored) < self.majority or", "        if"),),
         caught_by=("served_is_kept", "linearizable"),
-        seed=3,
+        seed=13,
     ),
     Mutant(
         name="old-ballot-stored",

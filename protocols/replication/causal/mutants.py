@@ -52,7 +52,7 @@ MUTANTS: tuple[Mutant, ...] = (
         caught_by=("causal",),
         extremes=("late", "calm"),
         params={"move_share": 0.3},
-        seed=20,
+        seed=3,
     ),
     Mutant(
         name="moves-without-dependencies",
@@ -63,7 +63,7 @@ MUTANTS: tuple[Mutant, ...] = (
         ),
         caught_by=("causal",),
         params={"move_share": 0.3},
-        seed=1,
+        seed=3,
     ),
     Mutant(
         name="dependencies-without-reads",

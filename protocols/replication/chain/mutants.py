@@ -30,7 +30,7 @@ MUTANTS: tuple[Mutant, ...] = (
         caught_by=("linearizable", "leases_end_before_removal"),
         params={"drift_bound_ppm": 100_000.0},
         extremes=("drift",),
-        seed=6,
+        seed=9,
     ),
     Mutant(
         name="sent-not-resent",
@@ -39,7 +39,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="propagation",
         edits=(("max(self.received, message.received, self.history.base)", "self.history.last"),),
         caught_by=("liveness", "members_are_complete"),
-        seed=3,
+        seed=7,
     ),
     Mutant(
         name="sent-trimmed-early",
@@ -114,7 +114,7 @@ MUTANTS: tuple[Mutant, ...] = (
         caught_by=("linearizable", "only_members_read"),
         params={"reads": "craq", "chunk_bytes": 100, "lease_s": 0.15, "heartbeat_s": 0.05},
         extremes=("clients",),
-        seed=25,
+        seed=19,
     ),
     Mutant(
         name="joiner-without-dirty-versions",
@@ -124,7 +124,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(("self.evicted, self.updates)", "self.evicted, self.between(self.base, self.committed))"),),
         caught_by=("members_are_complete", "linearizable"),
         params={"length": 2, "reads": "tail", "lease_s": 0.15, "heartbeat_s": 0.05},
-        seed=40,
+        seed=30,
     ),
     Mutant(
         name="tail-outruns-joiner",

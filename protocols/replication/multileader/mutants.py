@@ -80,6 +80,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(("dotted.merge(ours, self.vector, other, copy.vector)", "list(other)"),),
         caught_by=("same_changes_same_data", "convergence"),
         params={"max_log": 4},
+        seed=2,
     ),
     Mutant(
         name="merge-of-the-winner-only",

@@ -84,7 +84,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(("each.old)) >= self.quorums.barrier", "each.old)) >= 0"),),
         caught_by=(*LOSS, "phases_wait"),
         params=CHANGES,
-        seed=1,
+        seed=3,
     ),
     Mutant(
         name="overlapping-changes",

@@ -32,7 +32,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(("self.has_applied(tuple(write for write in after if write[0] != ctx.id))", "True"),),
         caught_by=("sequential",),
         params={"fast": "writes", "move_share": 0.3},
-        seed=20,
+        seed=1,
     ),
     Mutant(
         name="moves-without-position",
@@ -76,6 +76,6 @@ MUTANTS: tuple[Mutant, ...] = (
         caught_by=("sequential",),
         params={"fast": "writes"},
         extremes=("clients",),
-        seed=2,
+        seed=10,
     ),
 )

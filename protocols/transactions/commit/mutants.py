@@ -107,7 +107,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("atomic-commitment", "one_decision", "list-append"),
-        seed=16,
+        seed=2,
         params={"presume": "commit"},
     ),
     Mutant(

@@ -14,7 +14,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="log",
         edits=(("[min(end, theirs[epoch]) for", "[end for"),),
         caught_by=("timelines", "convergence"),
-        seed=17,
+        seed=9,
     ),
     Mutant(
         name="unknown-timeline-not-rewound",
@@ -61,7 +61,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(("    if record.epoch:", "    if record.epoch < 0:"),),
         caught_by=("successor_is_complete", "acknowledged_writes_kept", "linearizable"),
         params={"data_nodes": 2, "sync_replicas": 1, "strict": False},
-        seed=8,
+        seed=3,
     ),
     Mutant(
         name="set-changed-before-recorded",
@@ -83,7 +83,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="server",
         edits=(("replica.epoch == epoch == self.ballot.promised", "replica.epoch == epoch"),),
         caught_by=("answers_are_justified", "acknowledged_writes_kept"),
-        seed=17,
+        seed=11,
     ),
     Mutant(
         name="acknowledged-before-flushed",
