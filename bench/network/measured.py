@@ -24,7 +24,7 @@ columns it left out.
 
 The two delays of a round trip are independent, so up to about 1% of round trips may exceed a table's maximum.
 
-Servers are placed in the regions in turn, and then the clients. ``FILE:London+Frankfurt`` uses only these regions, in
+Servers and clients each take the regions in turn from the first. ``FILE:London+Frankfurt`` uses only these regions, in
 this order; the other pairs may then be missing, and a row of a matrix needs no column. A word that only one label
 has, such as ``us-east-1``, stands for that label.
 
