@@ -44,7 +44,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="partition",
         edits=(("marker.epoch <= state.epoch:", "marker.epoch < state.epoch:"),),
         caught_by=_EITHER,
-        seed=6,
+        seed=15,
         params=_IMPATIENT,
     ),
     Mutant(

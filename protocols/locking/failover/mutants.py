@@ -11,7 +11,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="server",
         edits=(("        self.tokens.clear()\n", ""),),
         caught_by=("liveness",),
-        seed=26,
+        seed=3,
         params={"fence": True, "failover_s": 0.05},
     ),
     Mutant(

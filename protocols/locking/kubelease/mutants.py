@@ -37,6 +37,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(("message.sent + self.retry + self.deadline\n", "message.sent + 86400 * SECOND\n"),),
         caught_by=("mutual-exclusion",),
         params=LONG_WORK,
+        seed=2,
     ),
     Mutant(
         name="update-without-the-version",

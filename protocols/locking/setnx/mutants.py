@@ -77,7 +77,7 @@ MUTANTS: tuple[Mutant, ...] = (
         ),
         caught_by=("mutual-exclusion",),
         params=KEPT | {"renew_s": 0.03},
-        seed=3,
+        seed=6,
     ),
     Mutant(
         name="answered-before-it-is-kept",

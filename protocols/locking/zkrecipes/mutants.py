@@ -24,7 +24,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=((" or not self.owns(read.item):", ":"),),
         caught_by=("mutual-exclusion",),
         params=EXPIRING | {"grace_s": 0.0},
-        seed=1,  # as Curator, which gives up by itself
+        seed=24,  # as Curator, which gives up by itself
     ),
     Mutant(
         name="release-not-retried",
@@ -59,7 +59,7 @@ MUTANTS: tuple[Mutant, ...] = (
         ),
         caught_by=("liveness",),
         params=DISCONNECTING,
-        seed=18,
+        seed=24,
     ),
     Mutant(
         name="create-retried-without-guid",

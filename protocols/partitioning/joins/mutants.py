@@ -59,6 +59,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ("        if message.sequence > sequence:\n", "        if message:\n"),
         ),
         caught_by=("query",),
+        seed=3,
     ),
     Mutant(
         name="change-in-memory",

@@ -69,7 +69,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("nothing_lost", "linearizable"),
-        seed=10,
+        seed=27,
         params=BUSY,
     ),
     Mutant(

@@ -19,6 +19,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="follower",
         edits=(("        self.number = 0\n", "        self.number = 0\n        log.truncate(ctx, log.watermark)\n"),),
         caught_by=_COMPLETE,
+        seed=9,
     ),
     Mutant(
         name="epoch-end-only",
