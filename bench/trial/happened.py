@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from protocols.family import Family
+from protocols.family import RESOURCE, Family
 from protocols.risks import CLOCK_FAULT, CRASH, FAILOVER, LOST_DISK, SEVERAL_CRASHES
 
 from . import Trial
@@ -20,7 +20,7 @@ def happened_in(trial: Trial, record: RunRecord, family: Family) -> tuple[str, .
     if trial.connect is not None:
         return None
     kinds = {fault.kind for fault in record.faults}
-    killed = {node for fault in record.faults if fault.kind in RESTARTS for node in fault.targets}
+    killed = {node for fault in record.faults if fault.kind in RESTARTS for node in fault.targets} - {RESOURCE}
     crashed = {node for node in killed if not node.startswith("c")} | {node for _, node, up in record.lives if not up}
     occurred = {
         CRASH: bool(crashed),

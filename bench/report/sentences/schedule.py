@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Sequence
 
+from protocols.family import RESOURCE
+
 from ...errors import UsageError
 from ...faults.load import Rates
 from ...faults.notation import format_fault
@@ -85,7 +87,7 @@ def _lost_its_majority(result: Result) -> bool:
     """Whether most servers were down when the load ended, so that no failover was under way."""
     crashes = [each for each in result.faults if each.kind == "crash"]
     lasting = [each for each in crashes if each.end is None or each.end >= result.spec.duration]
-    down = {node for each in lasting for node in each.targets if not node.startswith("c")}
+    down = {node for each in lasting for node in each.targets if not node.startswith("c")} - {RESOURCE}
     return 2 * len(down) > result.spec.nodes
 
 

@@ -31,6 +31,10 @@ def test_a_fault_of_the_resource_stops_all_updates_while_it_lasts(kind: str) -> 
     assert 0.69 < result.unavailable_s < 0.9
 
 
+def test_a_crash_of_the_resource_excuses_no_lock_server() -> None:
+    assert run("setnx", "crash resource at 500ms for 100ms").checks["mutual-exclusion"] == "valid"
+
+
 def test_a_slow_resource_delays_the_read_and_the_write() -> None:
     phases = run("setnx", "slow-link resource by 5ms at 1s for 1s", keys=1000).fault_phases
     assert phases.during.latency_s.p50 - phases.before.latency_s.p50 == pytest.approx(4 * 0.005, abs=0.001)
