@@ -7,6 +7,7 @@ There are no snapshots and no changes of membership. Log indexes count from 1, s
 from collections.abc import Mapping
 from typing import Any, ClassVar
 
+from protocols.batches import first_batch
 from protocols.consensus.clients import Done, Redirect, Submit
 from protocols.consensus.raftlike import LogView, raft_like
 from protocols.node import SECOND, Context, Durable, Message, Node, on, on_timer
@@ -193,7 +194,7 @@ class Server(Node):
     def replicate(self, ctx: Context, peer: str) -> None:
         """Send the entries that the peer has not been sent yet, without waiting for earlier answers."""
         previous = self.sent[peer]
-        entries = tuple(self.log[previous : previous + self.config.max_entries])
+        entries = first_batch(self.log[previous : previous + self.config.max_entries])
         ctx.send(peer, Append(self.term, previous, self.term_at(previous), entries, self.commit))
         self.sent[peer] += len(entries)
 

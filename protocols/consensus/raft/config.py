@@ -22,7 +22,7 @@ class RaftConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
             9.6). This keeps a server that was cut off from deposing the leader.
         check_quorum: whether a leader steps down when it has not heard from a majority for an election timeout (section
             6.2).
-        max_entries: maximum number of log entries per message.
+        max_entries: maximum number of log entries per message. A message with several holds at most 4 MiB of them.
         max_in_flight: maximum number of unacknowledged entries that the leader sends to one follower.
         reads: how reads are served. ``index``: the leader confirms with a majority that it still leads (section 6.4).
             ``lease``: the leader relies on a lease, and so on clocks (6.4.1). ``follower``: any server answers after it

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Any, ClassVar
 
+from ...batches import first_batch
 from ...gaps import Resend
 from ...node import Context, on, on_batch_end, on_durable, on_timer
 from ...requests import Read
@@ -144,7 +145,7 @@ class Replication(Core):
                 return
             entries: tuple[Entry, ...] = ()
         else:
-            entries = log.after(prev, self.config.max_entries)
+            entries = first_batch(log.after(prev, self.config.max_entries))
         ctx.send(peer, AppendEntries(self.term, prev, log.term(prev), entries, self.commit, self.round), early=True)
         if not progress.probing:
             progress.next += len(entries)
@@ -162,7 +163,8 @@ class Replication(Core):
             progress.next = prev + 1
             self._send_snapshot(ctx, source, progress)
             return
-        entries = log.after(prev, min(max(0, message.after + message.count - prev), self.config.max_entries))
+        wanted = max(0, message.after + message.count - prev)
+        entries = first_batch(log.after(prev, min(wanted, self.config.max_entries)))
         repair = AppendEntries(self.term, prev, log.term(prev), entries, self.commit, self.round, message.number)
         ctx.send(source, repair, early=True)
 

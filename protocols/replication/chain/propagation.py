@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any, ClassVar
 
+from ...batches import first_batch
 from ...gaps import Gaps, Resend
 from ...node import SECOND, Context, Durable, Node, on, on_timer
 from ...requests import Cas
@@ -121,7 +122,7 @@ class Propagation(Node):
         if message.term == self.chain.epoch and source == self.successor:
             history, after = self.history, max(message.after, self.history.base)
             last = min(max(after, message.after + message.count), after + self.config.max_batch)
-            updates = tuple(history.between(after, last))
+            updates = first_batch(history.between(after, last))
             ctx.send(source, Forward(self.chain.epoch, updates, history.committed, after, message.number))
 
     def _pass_on(self, ctx: Context) -> None:
@@ -129,7 +130,7 @@ class Propagation(Node):
             return
         history = self.history
         while self.forwarded < history.last:
-            updates = tuple(history.between(self.forwarded, self.forwarded + self.config.max_batch))
+            updates = first_batch(history.between(self.forwarded, self.forwarded + self.config.max_batch))
             ctx.send(self.successor, Forward(self.chain.epoch, updates, history.committed, self.forwarded))
             self.forwarded = updates[-1].sequence
         self._watch(ctx)

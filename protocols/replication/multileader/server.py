@@ -13,6 +13,7 @@ from typing import Any, ClassVar
 
 import msgspec
 
+from ...batches import first_batch
 from ...clocks.vectors import Vector, covers, descends, join
 from ...node import SECOND, Context, Durable, Node, on, on_timer
 from ...requests import Delete, Read, ReadCounter, ReadSet, Write
@@ -188,7 +189,8 @@ class Server(Node):
         if changes is None:
             ctx.send(peer, Copy(replica.writer, replica.vector, link.probe, tuple(replica.items.values())))
         else:
-            ctx.send(peer, Push(replica.writer, replica.vector, link.probe, changes[: self.config.max_batch]))
+            batch = first_batch(changes[: self.config.max_batch])
+            ctx.send(peer, Push(replica.writer, replica.vector, link.probe, batch))
 
     def _hear(self, ctx: Context, peer: str, message: Push | Copy | Progress) -> Link:
         link = self.links[peer]

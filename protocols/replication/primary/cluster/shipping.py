@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import deque
 from typing import TYPE_CHECKING
 
+from ....batches import first_batch
 from ....gaps import Resend
 from ....node import Context
 from ....sessions import NONE
@@ -99,7 +100,7 @@ class Shipping:
                 peer.sent = log.last
             end = min(self.ready, peer.held + WINDOW * batch)
             while peer.sent < end or (peer.told < commit and self.config.read_concern != "local"):
-                entries = log.between(peer.sent, min(end, peer.sent + batch)) if peer.sent < end else ()
+                entries = first_batch(log.between(peer.sent, min(end, peer.sent + batch))) if peer.sent < end else ()
                 ctx.send(name, Ship(self.epoch, peer.sent, entries, commit))
                 peer.sent, peer.told = peer.sent + len(entries), commit
         self._arm(ctx)
@@ -108,7 +109,7 @@ class Shipping:
         """Fill a gap in a replica's log, unless its stream is about to start again or it needs a snapshot."""
         after = message.after
         if self.peers[source].sent is not None and after >= self.log.base:
-            entries = self.log.between(after, after + min(message.count, self.config.max_batch))
+            entries = first_batch(self.log.between(after, after + min(message.count, self.config.max_batch)))
             ctx.send(source, Ship(self.epoch, after, entries, commit, message.number))
 
     def acknowledged(self, ctx: Context, source: str, message: Ack) -> None:
