@@ -26,7 +26,7 @@ SIMULATE = $(shell $(BIN)/python -c 'from bench.platforms import is_linux; print
 
 demo: setup
 	@test -z "$(SIMULATE)" || echo "Live trials need Linux, so the demo simulates its trials."
-	$(BIN)/bench sweep raft election_timeout_s=50ms..100ms,250ms..500ms,500ms..1s --rate 200 --arrival constant --duration 3 \
+	$(BIN)/bench sweep raft election_timeout_s=50ms..100ms,250ms..500ms,500ms..1s --arrival constant --duration 3 \
 	  --latency "lognormal(5ms,0.5)" --fault "pause leader at 300ms for 120ms" --fault "crash leader at 1s" \
 	  --show needless_elections --decide --budget 120 $(SIMULATE)
 

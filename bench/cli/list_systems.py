@@ -18,7 +18,7 @@ Examples:
   bench systems              what is installed here, and what is not
   bench systems etcd         its settings, its guarantees and the faults that it supports
   bench systems --install    the commands that install all of them
-  bench run etcd --rate 500 --fault "crash leader at 2s for 2s"
+  bench run etcd --fault "crash leader at 2s for 2s"
 """
 
 

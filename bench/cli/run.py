@@ -29,7 +29,7 @@ Examples:
   bench run raft --nodes 5 --runtime ray --clients 16 --duration 10 \\
       --latency "lognormal(2ms, 0.5)" --fault "crash leader at 5s for 2s" \\
       --param election_timeout_s=0.15..0.3 --seed 7 --json out.json
-  bench run raft --rate 500 --nemesis crash,partition
+  bench run raft --nemesis crash,partition
   bench run raft --mutant vote-not-persisted
   bench run etcd pysyncobj raft
 """
@@ -57,14 +57,10 @@ processes, and one more for each node beyond ten, so it restarts a killed node o
 LONG_S = 100
 SHORT = short_help.ShortHelp(
     examples={
-        "Simulate Raft under load, and crash its leader": (
-            'bench run raft --rate 200 --fault "crash leader at 2s for 1s"'
-        ),
-        "Run it on real processes, with 2 ms of delay each way": (
-            "bench run raft --runtime ray --latency 2ms --duration 3"
-        ),
-        "Compare two protocols under the same random faults": "bench run raft paxos --rate 200 --nemesis",
-        "Measure a real system ('bench systems' lists them)": "bench run etcd --rate 100 --duration 3",
+        "Simulate Raft under load, and crash its leader": 'bench run raft --fault "crash leader at 2s for 1s"',
+        "Run it on real processes, with 2 ms of delay each way": "bench run raft --runtime ray --latency 2ms",
+        "Compare two protocols under the same random faults": "bench run raft paxos --nemesis",
+        "Measure a real system ('bench systems' lists them)": "bench run etcd",
     },
     options={
         "--fault": short_help.FAULT,

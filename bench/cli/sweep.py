@@ -31,8 +31,8 @@ only --fault of the options of 'bench run'.
 
 \b
 Examples:
-  bench sweep raft nodes=3,5 rate=100,400 --latency 2ms --duration 3
-  bench sweep raft paxos --rate 200 --fault "crash leader at 2s for 2s"
+  bench sweep raft nodes=3,5 rate=100,400 --latency 2ms
+  bench sweep raft paxos --fault "crash leader at 2s for 2s"
   bench sweep raft --variant "plain: raft pre_vote=false check_quorum=false"
   bench sweep raft delay=1ms,10ms --fault "slow-link leader by {delay} at 2s for 2s"
   bench sweep raft paxos fault="none,crash leader at 1s"
@@ -72,10 +72,10 @@ A sweep that was interrupted resumes when --out names its folder. --out also tak
 SHORT = short_help.ShortHelp(
     examples={
         "Measure each combination of nodes and rate on Ray actors": (
-            "bench sweep raft nodes=3,5 rate=100,400 --latency 2ms --duration 2"
+            "bench sweep raft nodes=3,5 rate=100,400 --latency 2ms"
         ),
         "Compare two protocols while their leader crashes": (
-            'bench sweep raft paxos --rate 200 --fault "crash leader at 1s for 1s"'
+            'bench sweep raft paxos --fault "crash leader at 1s for 1s"'
         ),
         "Find the highest rate that each sustains, in the simulator": "bench sweep raft paxos rate=max --runtime sim",
         "List what a sweep of raft can vary": "bench sweep raft --help",

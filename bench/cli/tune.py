@@ -32,13 +32,13 @@ STUDY is a file, or a name that 'bench tune' lists. NAME=VALUE changes one of it
 Examples:
   bench tune
   bench tune raft max_entries=1..256 --latency 2ms --want throughput
-  bench tune raft election_timeout_s=50ms..1s --rate 200 \\
+  bench tune raft election_timeout_s=50ms..1s \\
       --fault "crash leader at 1s for 1s" \\
       --want "no needless elections, then outage"
-  bench tune raft election_timeout_s=50ms..1s --rate 200 \\
+  bench tune raft election_timeout_s=50ms..1s \\
       --fault "pause leader at 1s for {stall}" \\
       --across stall=100ms,400ms --across latency=1ms,40ms
-  bench tune raft stall=20ms..1s --rate 200 \\
+  bench tune raft stall=20ms..1s \\
       --fault "pause leader at 1s for {stall}" \\
       --want "no needless elections, then highest stall"
   bench tune tune_quorums --runtime ray
@@ -78,7 +78,7 @@ SHORT = short_help.ShortHelp(
             "bench tune raft max_entries=1..256 --latency 2ms --want throughput"
         ),
         "Find the shortest outage that a stable leader allows, in the simulator": (
-            "bench tune raft election_timeout_s=50ms..1s --runtime sim --rate 200 \\\n"
+            "bench tune raft election_timeout_s=50ms..1s --runtime sim \\\n"
             '    --fault "crash leader at 1s for 1s" \\\n'
             '    --want "no needless elections, then outage"'
         ),

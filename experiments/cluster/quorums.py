@@ -10,7 +10,6 @@ sweep = Sweep.of(
     "leaderless",
     {"read_level": [1, 2, 3]},
     param={"write_level": 2},
-    rate=200,
     duration="5s",
     keys=2,
     latency="lognormal(10ms,1)",

@@ -9,7 +9,6 @@ from bench.tune import Study, main
 study = Study.of(
     "raft",
     {"election_timeout_s": ("50ms", "800ms")},
-    rate=200,
     arrival="constant",
     duration="3s",
     latency="2ms",

@@ -9,7 +9,6 @@ from bench.sweep import Sweep
 sweep = Sweep.of(
     "raft",
     {"election_timeout_s": ["50ms..100ms", "250ms..500ms", "500ms..1s"]},
-    rate=200,
     arrival="constant",
     duration="3s",
     latency="lognormal(5ms,0.5)",

@@ -54,7 +54,7 @@ class Example(NamedTuple):
     def options(self) -> dict[str, Any]:
         """Those of the command that the page gives for it."""
         tried = re.search(r"Try it with `([^`]+)`", self.effect)
-        words = [*shlex.split(tried[1] if tried else "raft"), "--rate", "200", "--fault", self.fault]
+        words = [*shlex.split(tried[1] if tried else "raft"), "--fault", self.fault]
         given = run.command.make_context("run", words).params
         return {name: given[name] for name in ("protocol", "nodes", "network", "rate", "fault")}
 
