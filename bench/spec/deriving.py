@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from ..faults.load import injected
-from ..faults.spec import length_of
+from ..faults.spec import AnyFault, DrainRestart, RollingRestart, Suspend, length_of
 from ..subject import subject_of
 from ..trial import Trial
 from ..trial.derived import CLOSED_LOOP, Derived
@@ -146,11 +146,27 @@ def _duration_s(trial: Trial, needs: Needs, least_s: float) -> float:
     recovery_s = max(RECOVERY_S, OPERATIONS * needs.operation_s)
     for fault in trial.faults:
         if repeats_after is None or fault.at <= repeats_after:
-            length_s, failover_s = seconds(length_of(fault)), needs.failover_s if injected([fault]) else 0.0
+            failover_s = needs.failover_s if injected([fault]) else 0.0
+            length_s = _length_s(fault, trial, failover_s)
             # What returns after a long absence may cause a second failover.
             after_s = max(failover_s, length_s + min(length_s, failover_s))
             ends_s.append(seconds(fault.at) + after_s + recovery_s)
     return max(ends_s)
+
+
+def _length_s(fault: AnyFault, trial: Trial, failover_s: float) -> float:
+    """From the start of a fault to its last step."""
+    match fault:
+        case RollingRestart(down=down, gap=gap):
+            # The gap after a real server begins only once it answers again.
+            rejoining_s = failover_s if subject_of(trial.protocol).real else 0.0
+            return trial.nodes * (seconds(down + gap) + rejoining_s)
+        case DrainRestart(grace=grace, down=down):
+            return seconds(grace + down)
+        case Suspend(length=length, resync=resync):
+            return seconds(length + (resync or 0))
+        case _:
+            return seconds(length_of(fault))
 
 
 def _rounded_up(length_s: float) -> float:

@@ -49,6 +49,8 @@ def load(trial: Trial) -> tuple[float, float | None]:
         ({"rate": 25}, (5, 25)),  # 125 requests
         ({"fault": CRASH}, (6, 200)),  # 1 s, a failover of 3 s, and 1.5 s
         ({"fault": f"{CRASH} for 10s"}, (16, 200)),  # the failover may be repeated after the return
+        ({"fault": "rolling-restart at 1s for 1s gap 2s"}, (15, 200)),  # three turns of 3 s, then as above
+        ({"fault": "drain n1 at 1s for 1s grace 4s"}, (11, 200)),
         ({"fault": "surge by 2x at 1s for 2s"}, (5, 200)),  # it causes no failover
         ({"fault": f"{CRASH} for 1s every 10s"}, (26, 200)),  # the third is at 21 s
         ({"fault": f"{CRASH} for 1s every 10s until 12s"}, (16, 200)),
