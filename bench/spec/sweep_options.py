@@ -5,16 +5,18 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Literal
+from typing import TYPE_CHECKING, Literal
 
 from .. import limits
 from ..options import EXPLAIN_HELP, FULL_TABLE_HELP
-from ..trial.derived import Derived
 from .declaration import Shorthand, option
 from .running import OUTPUT, SIZE, WHERE, Running
 from .scalars import Flag, Megabytes, Seconds, Share, Text, Whole
 from .structures import SERVICES, StoredRun
 from .trial_options import RUNTIMES
+
+if TYPE_CHECKING:  # --help imports this module, and should not wait for msgspec
+    from ..trial.derived import Derived
 
 
 @dataclass(frozen=True, kw_only=True)

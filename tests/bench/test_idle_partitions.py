@@ -9,7 +9,7 @@ from bench.cli import main
 from bench.report.sentences.single_trial import fault_table
 from bench.run import run_trial
 
-BUSY, IDLE = "isolate n1 at 100ms for 400ms", "cut c1-c2 at 100ms for 400ms"
+BUSY, IDLE = "isolate n1 at 100ms for 400ms clients random", "cut c1-c2 at 100ms for 400ms"
 
 
 def test_only_the_partition_that_cut_nothing_is_marked() -> None:

@@ -39,7 +39,7 @@ LOCKS = ("redlock", "failoverlock", "kubelease", "twolocks", "zkrecipes", "etcdl
 def server(protocol: str, bound: int) -> Rig:
     family = load(protocol)
     config, _ = build_configs(family, {"max_sessions": bound, **PARAMS.get(protocol, {})}, 1)
-    return Rig(lambda: family.server(config), bootstrap=("n1",))
+    return Rig(lambda: (family.resource or family.server)(config), bootstrap=("n1",))
 
 
 def stored(rig: Rig) -> dict[str, Any]:

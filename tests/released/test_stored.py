@@ -5,6 +5,7 @@ from __future__ import annotations
 import gzip
 import json
 import re
+import re
 import shlex
 import shutil
 from collections.abc import Callable, Iterator
@@ -33,6 +34,7 @@ READERS: dict[str, Callable[[Path], object]] = {
 }
 REPLACED = ("time_series=", "bias.generator_cpu=", "saturation=null")
 """Two fields that are read into their successors, and that of a former search for capacity which was not used."""
+HITS_CLIENTS = re.compile(r' clients (all|random)"$')
 RUNS = {  # The exit code of bench check, and some of its output.
     "c21b84f/sim-run": (0, "117 operations", "linearizable: valid"),
     "c21b84f/violation": (1, "43 operations", "election_safety: invalid"),
@@ -77,7 +79,9 @@ def test_every_field_is_read_with_its_value(name: str) -> None:
     assert files
     for file in files:
         read = msgspec.json.encode(READERS[name](file))
-        lost = set(fields(json.loads(file.read_bytes()))) - set(fields(json.loads(read)))
+        # The text of a fault that hit clients has gained the words which say so today.
+        now = {each for field in fields(json.loads(read)) for each in (field, HITS_CLIENTS.sub('"', field))}
+        lost = set(fields(json.loads(file.read_bytes()))) - now
         assert {each for each in lost if not each.startswith(REPLACED)} == set(), file
 
 

@@ -218,7 +218,7 @@ def test_a_study_is_that_of_the_command_and_takes_its_overrides():
     assert own.command == "raft max_entries=1..64 --rate 100 --across latency=1ms,5ms"
     given = parse_study(["max_entries=2..4", "--latency", "3ms", "--runtime", "sim"])
     changed = resolve(*described.settled(study, given))
-    assert changed.command == "raft max_entries=2..4 --duration 2 --rate 100 --latency 3ms"
+    assert changed.command == "raft max_entries=2..4 --rate 100 --latency 3ms"
     assert (own.runtime, changed.runtime, changed.candidates) == ("ray", "sim", 8)
     with pytest.raises(UsageError, match="unknown argument 'candidate': did you mean 'candidates'"):
         Study.of("raft", {"max_entries": (1, 64)}, candidate=8)

@@ -28,7 +28,7 @@ def test_further_cells_and_notes_parse_nothing(
     options = {option: str(file)}
     first, notes = bench.make_trial("raft", **options), notes_about(options)
     monkeypatch.delattr(tables, "TextFile")  # through which every parser opens its file
-    assert bench.make_trial("raft", nodes=5, **options).network == first.network
+    assert bench.make_trial("vr", **options).network == first.network
     assert notes_about(options) == notes
 
 

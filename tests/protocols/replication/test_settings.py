@@ -225,7 +225,7 @@ def test_a_preset_translates_the_keys_of_its_product(
 
 def test_a_leaving_server_streams_chunks_of_chunk_bytes_and_then_deletes_its_keys() -> None:
     params = {"preload_keys": 40, "preload_bytes": 100, "chunk_bytes": 200}
-    run = traffic("ring", params, "remove n4 at 10ms", nodes=4, mix="read=1")
+    run = traffic("ring", params, "remove n4 at 10ms", nodes=4, mix="read=1", preload=False)
     assert max(len(each.message.items) for each in run.of("Chunk")) == 2
     assert not run.nodes["n4"].store
 

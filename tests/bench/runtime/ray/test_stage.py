@@ -108,7 +108,9 @@ class Counter(Node):
         self.fired.append(key)
 
 
-FAMILY = SimpleNamespace(server=Counter, client=Counter, functions=("read",), leader=None, lies=(), applied=None)
+FAMILY = SimpleNamespace(
+    server=Counter, client=Counter, functions=("read",), leader=None, lies=(), applied=None, resource=None
+)
 
 
 @pytest.fixture(autouse=True)
