@@ -94,8 +94,8 @@ class Client(Node):
     def start(self, ctx: Context, durable: Durable) -> None:
         """Choose a server."""
         self.server = ctx.bootstrap[ctx.rng.randrange(len(ctx.bootstrap))]
-        self.missing: dict[int, int] = {}  # question -> answers still to come
-        self.asked: dict[int, Ask] = {}  # the same questions
+        self.asked: dict[int, Read | Write | Cas] = {}  # operation -> its request
+        self.missing: dict[int, dict[int, int]] = {}  # operation -> each of its questions -> answers still to come
         self.looks: dict[int, int] = {}  # operation -> how often we have looked at it since it began
         self.looking = False
         self.exchanges = self.config.exchanges
@@ -106,45 +106,46 @@ class Client(Node):
     def request(self, ctx: Context, operation: int, request: Read | Write | Cas) -> None:
         """Send it, as often as an operation asks."""
         ctx.attempt(operation)
-        self._ask(ctx, Ask(operation * ROUNDS, request))
+        self.asked[operation], self.missing[operation] = request, {}
+        self._ask(ctx, operation, 0)
         if not self.looking:
             self.looking = True
             ctx.set_timer("look", self.pause)
 
-    def _ask(self, ctx: Context, message: Ask) -> None:
-        self.asked[message.question] = message
-        self.missing[message.question] = self.exchanges
+    def _ask(self, ctx: Context, operation: int, retries: int) -> None:
+        message = Ask(operation * ROUNDS + retries % ROUNDS, self.asked[operation])
+        self.missing[operation][message.question] = self.exchanges
         for _ in range(self.exchanges):
             ctx.send(self.server, message)
 
     @on(Answer)
     def answer(self, ctx: Context, source: str, message: Answer) -> None:
-        """Done, if it is the last that was missing. Answers that the network has doubled are not told apart."""
+        """End the operation once any one of its attempts has all its answers. Duplicated answers count too.
+
+        An earlier attempt must count, or no operation would end while a round trip is longer than the retry timer.
+        """
         question = message.question
-        missing = self.missing.get(question)
-        if missing is None:
-            return  # it was asked anew since
-        if missing > 1:
-            self.missing[question] = missing - 1
+        operation = question // ROUNDS
+        missing = self.missing.get(operation)
+        if missing is None or question not in missing:
+            return  # the operation has ended
+        if missing[question] > 1:
+            missing[question] -= 1
             return
-        del self.missing[question], self.asked[question]
-        ctx.reply(question // ROUNDS, Ok(message.result))
+        del self.missing[operation], self.asked[operation]
+        ctx.reply(operation, Ok(message.result))
 
     @on_timer("look")
     def look(self, ctx: Context, key: Any) -> None:
-        """Ask anew what was there already the last time: messages, or their answers, were lost. Or give up."""
-        self.looks = {question // ROUNDS: self.looks.get(question // ROUNDS, 0) + 1 for question in self.missing}
-        for question in list(self.missing):
-            operation, round_ = divmod(question, ROUNDS)
-            looks = self.looks[operation]
-            if looks > 1:
-                asked = self.asked.pop(question)
-                del self.missing[question]
-                if looks > self.most_looks:
-                    ctx.reply(operation, Fail("no answer in time"))
-                else:
-                    ctx.attempt(operation)
-                    self._ask(ctx, Ask(operation * ROUNDS + (round_ + 1) % ROUNDS, asked.request))
-        self.looking = bool(self.missing)
+        """Ask anew what was there already the last time: messages, or their answers, may be lost. Or give up."""
+        self.looks = {operation: self.looks.get(operation, 0) + 1 for operation in self.asked}
+        for operation, looks in self.looks.items():
+            if looks > self.most_looks:
+                del self.missing[operation], self.asked[operation]
+                ctx.reply(operation, Fail("no answer in time"))
+            elif looks > 1:
+                ctx.attempt(operation)
+                self._ask(ctx, operation, looks - 1)
+        self.looking = bool(self.asked)
         if self.looking:
             ctx.set_timer("look", self.pause)

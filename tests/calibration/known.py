@@ -20,7 +20,7 @@ CLOSED = {"latency": DELAY_S, "clients": CLIENTS}
 
 LOAD_S, PAUSED_AT_S, PAUSE_S = 3.0, 1.205, 0.4
 PAUSE = {"duration": LOAD_S, "fault": f"pause servers at {PAUSED_AT_S}s for {PAUSE_S}s"}
-"""It begins between two requests, and ends before a client would retry."""
+"""It begins between two requests. Clients retry meanwhile, which must not delay the answers."""
 
 
 @dataclass(frozen=True)

@@ -36,3 +36,19 @@ def test_a_client_retries_once_a_whole_retry_s_has_passed() -> None:
     assert (len(sent(ctx)), timers(ctx)) == (1, {"look": 0.07})
     client.look(ctx, None)
     assert len(sent(ctx)) == 1
+
+
+def test_the_answers_to_an_earlier_attempt_end_an_operation_once() -> None:
+    client = Client(ClientConfig(exchanges=2))
+    ctx = booted(client, "c1", 1)
+    client.request(ctx, 7, Read("k"))
+    client.look(ctx, None)
+    client.look(ctx, None)
+    first, _, second, _ = (ask.question for _, ask in sent(ctx))
+    for question in (first, second):
+        client.answer(ctx, "n1", Answer(question, b"a"))
+    ctx.reply.assert_not_called()
+    client.answer(ctx, "n1", Answer(first, b"a"))
+    ctx.reply.assert_called_once_with(7, Ok(b"a"))
+    client.answer(ctx, "n1", Answer(second, b"a"))
+    ctx.reply.assert_called_once()
