@@ -40,7 +40,7 @@ SIMULATED: dict[str, dict[str, Any]] = {
     "leader_region": {"latency": None, "network": "ec2-2013", "leader_region": "EU"},
     **{name: {"latency": None, **OPTIONS[name]} for name in ("server_regions", "client_regions")},
     "trace_order": {"latency": "TRACE", "trace_order": "random"},
-    "reliable": {"loss": 0.1, "reliable": True},
+    "reliable": {"loss": 0.1, "reliable": False},
     "fifo": {"rate": 500, "fifo": True},
     "fault": {"fault": "crash n1 at 100ms"},
     "param": {"param": "heartbeat_s=10ms"},
