@@ -259,7 +259,8 @@ def test_a_ramp_says_where_the_server_fell_behind(
 
 def test_the_terminal_and_the_page_show_the_stages(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
-    printed = CliRunner().invoke(main, ["run", "null", "--rate", "20", "--fault", "ramp to 100 at 1s for 10s"]).output
+    options = ["--rate", "20", "--duration", "5", "--fault", "ramp to 100 at 1s for 10s"]
+    printed = CliRunner().invoke(main, ["run", "null", *options]).output
     assert "ramp from 20 to 100" in printed and "had reached 52/s: use --duration 11s" in printed
     assert CliRunner().invoke(main, ["report", "latest"]).exit_code == 0
     assert "ramp from 20 to 100" in next(tmp_path.rglob("report.html")).read_text()
