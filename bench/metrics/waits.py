@@ -23,6 +23,7 @@ from ..workload.loads import writes_of
 from .back_to_normal import clearly_more
 from .periods import Periods, Times, lengths_outside, touched
 from .requests import FAR_SLOWER, LONG, SEVERAL, Requests, Rows
+from .series import period_of
 
 STOPS = (*KILLS, "pause", "suspend")
 """Kinds of faults under which a client is itself the reason that it gets no answer."""
@@ -189,11 +190,25 @@ def _least(requests: Requests, wait: ClientOutage, own: NDArray[np.intp], of_all
     no_retry = alone or np.count_nonzero(around & slow) >= SEVERAL
     rare = also_slow <= (BY_CHANCE * count if least > LONG else 0)  # the others may be repeats of this outage
     meanwhile = requests.timed & (history.intended >= start) & (history.intended < start + length)
-    stands_out = no_retry and (rare or _is_burst(requests, slow, meanwhile, others)) and least > TAIL * normal
+    baselines = (others, _between_failures(requests, start, length))
+    burst = any(_is_burst(requests, slow, meanwhile, each) for each in baselines)
+    stands_out = no_retry and (rare or burst) and least > TAIL * normal
 
     in_a_row = slow[own] & touched([(start, start + length)], history.intended[own], history.completed[own])
     beyond_chance = count * ((also_slow + 1) / count) ** np.count_nonzero(in_a_row) < BY_CHANCE
     return least if stands_out or beyond_chance else 0
+
+
+def _between_failures(requests: Requests, start: int, length: int) -> Rows:
+    """The requests that were due neither during a wait nor under a failure at another time; none without such a one.
+
+    A fault that repeats makes as many requests slow each time, so its other occurrences do not show what chance does.
+    """
+    periods = (period_of(each, requests.end) for each in requests.failures)
+    apart = [(since, until) for since, until in periods if until <= start or since >= start + length]
+    if not apart:
+        return np.zeros_like(requests.timed)
+    return requests.timed & ~requests.due_in([(start, start + length), *apart])
 
 
 def _is_burst(requests: Requests, slow: Rows, meanwhile: Rows, others: Rows) -> bool:

@@ -57,6 +57,16 @@ def test_a_client_of_a_closed_loop_that_is_cut_off_again_and_again() -> None:
     assert (result.unavailable_s, figure_of(result, LONGEST_OUTAGE)) == pytest.approx((0, 1.3), abs=0.15)
 
 
+@pytest.mark.parametrize("seed", range(3))
+@pytest.mark.parametrize(("fault", "outage_s"), [("crash n3", 0.7), ("slow-link n3 by 1us", 0)])
+def test_the_repeats_of_a_fault_do_not_hide_an_outage_of_reads(fault: str, outage_s: float, seed: int) -> None:
+    """Reads need all servers, and writes go on. A client may ask late, and its next retry may be 200 ms away."""
+    options = {"param": {"read_level": "ALL"}, "rate": 100, "arrival": "constant", "latency": "1ms", "duration": 5.15}
+    result, _ = run("leaderless", fault=f"{fault} at 200ms for 700ms every 1s", seed=seed, **options)
+    assert result.write_outage.least_s == 0
+    assert figure_of(result, LONGEST_OUTAGE) == pytest.approx(outage_s, rel=0.2 / 0.7)
+
+
 @pytest.mark.parametrize(
     "load", [{"rate": 100}, {"clients": 16}, {"clients": 1, "latency": 0.002, "loss": 0.01}], ids=str
 )
