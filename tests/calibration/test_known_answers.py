@@ -201,6 +201,19 @@ def test_a_link_that_is_steadily_slow_loses_nothing(length_s: float) -> None:
     assert result.fault_phases.throughput_loss == 0
 
 
+@pytest.mark.parametrize(
+    ("protocol", "delay_s", "round_trips"), [("null", 0.25, 1), ("raft", 0.25, 1), ("kubelease", 0.05, 2)]
+)
+def test_a_client_that_retries_accepts_the_answer_to_an_earlier_try(
+    protocol: str, delay_s: float, round_trips: int
+) -> None:
+    """These round trips outlast the retry timer. A Lease is read and then replaced, and its resource stays near."""
+    options = {"latency": 0, "rate": 10, "arrival": "constant", "keys": 1000, "duration": 5}
+    result, _ = run(protocol, fault=f"slow-link clients by {delay_s}s at 1s for 9s clients all", **options)
+    assert (result.operations.ok, result.fault_phases.throughput_loss) == (50, 0)
+    assert result.latency_s.p50 == pytest.approx(round_trips * 2 * delay_s, abs=0.001)
+
+
 def test_an_earlier_outage_does_not_excuse_the_last_one() -> None:
     """The second pause misses the requests of 0.95 s."""
     result = SIMULATED.run(fault=["pause n1 at 505ms for 1500ms", "pause n1 at 2055ms for 5s"], **STEADY)

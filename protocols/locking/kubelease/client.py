@@ -57,11 +57,21 @@ class Client(Holder):
     def take(self, ctx: Context, task: Task) -> None:
         """See :meth:`.holder.Holder.take`."""
         ctx.send(self.servers[place(task.lock, self.servers)], Get(task.lock, self._identity(task)))
-        ctx.set_timer("again", round(self.config.answer_s * SECOND) + self.retry, task.lock)
+        ctx.set_timer("unanswered", round(self.config.answer_s * SECOND) + self.retry, task.lock)
+
+    @on_timer("unanswered")
+    def unanswered(self, ctx: Context, lock: str) -> None:
+        """Ask again within the same attempt, so that answers which are merely slow still count."""
+        task = self.tasks[lock]
+        if ctx.monotonic() < task.deadline:
+            self.take(ctx, task)
+        else:
+            self.again(ctx, lock)
 
     def later(self, ctx: Context, task: Task) -> None:
         """Retry, with client-go's jitter."""
         task.number = 0
+        ctx.cancel_timer("unanswered", task.lock)
         ctx.set_timer("again", round(self.retry * (1 + JITTER * ctx.rng.random())), task.lock)
 
     def give(self, ctx: Context, task: Task) -> None:
@@ -96,7 +106,7 @@ class Client(Holder):
                 self.later(ctx, task)
             return
         if task.stage == "taking":
-            ctx.cancel_timer("again", task.lock)
+            ctx.cancel_timer("unanswered", task.lock)
             ctx.set_timer("renew", self.retry, task.lock)
             self.held(ctx, task, message.lease.version, until)
         elif until > task.until:
