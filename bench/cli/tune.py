@@ -20,10 +20,9 @@ HELP = """Search for the best parameters of a protocol under constraints, run a 
 PROTOCOL is a protocol, a file that declares one, or a real system; several are compared. NAME=LOW..HIGH is searched,
 NAME=A,B,C is a choice, and NAME=VALUE is fixed. NAME is a parameter, nodes, or an option of load or network. Some
 parameters are ranges themselves, such as Raft's election timeout, and the search then moves their lower end. Trials run
-on Ray actors and take the options of bench run, but by default they last only 2 s, or until 1.5 s after the last
---fault (5 s with --faults or --nemesis). --want names columns of a sweep, such as throughput, p99, outage, harm,
-stale_reads or needless_elections. It may also ask for the lowest or highest value of a searched NAME, which can then be
-a placeholder in --fault.
+on Ray actors and take the options of bench run. By default, all last as long as the slowest candidate needs. --want
+names columns of a sweep, such as throughput, p99, outage, harm, stale_reads or needless_elections. It may also ask for
+the lowest or highest value of a searched NAME, which can then be a placeholder in --fault.
 
 STUDY is a file, or a name that 'bench tune' lists. NAME=VALUE changes one of its settings, such as the network; with
 --for, current= is what the system is set to now.

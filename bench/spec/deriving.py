@@ -6,15 +6,18 @@ import math
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from ..faults.load import injected
-from ..faults.spec import AnyFault, DrainRestart, RollingRestart, Suspend, length_of
+from ..faults.daemons import DAEMONS
+from ..faults.load import injected, load_changes
+from ..faults.nemesis import CUT
+from ..faults.spec import AnyFault, ClockError, DrainRestart, LeapSecond, LossyLink, RollingRestart, Suspend, length_of
+from ..network.congestion import longest_back_off
 from ..subject import subject_of
 from ..trial import Trial
 from ..trial.derived import CLOSED_LOOP, Derived
 from ..units import nanoseconds, seconds
 from ..workload.loads import REGISTER, kind_of
 from ..workload.spec import Workload
-from .needs import Needs, needs_of
+from .needs import PER_OUTAGE, Needs, added_trip_s, needs_of, stated_faults
 
 SIMULATED_S, LIVE_S, REAL_S = 1.0, 3.0, 5.0
 """The shortest measured load: in the simulator, on actors, and of a real system or beside one."""
@@ -28,12 +31,12 @@ REQUESTS, LONGEST_FOR_REQUESTS_S = 125, 60.0
 """An open loop lasts for so many requests, within so many seconds. A p99 needs 100, and clients connect first."""
 RATE = 200.0
 """Requests per second of a derived open loop, unless a cell sustains fewer or an outage needs more."""
-PER_OUTAGE = 20
-"""Requests that should be due in the shortest outage in question. The longest of 1,000 random gaps is seven means."""
 RARELY_OVERWRITTEN = 100_000
 """Keys for a goal on lost writes, because a later write to a key hides the loss of an earlier one."""
 NEMESIS_INTERVALS = 10
 """The mean intervals of a nemesis for which a load lasts, so that it is all but certain to draw a fault."""
+LONGEST_CORRECTION_S = 60.0
+"""A load outlasts the correction of a clock only if that ends so soon. A smear may take a day, and ntpd 15 minutes."""
 
 
 class Aim(NamedTuple):
@@ -66,7 +69,8 @@ def derive(trials: Sequence[Trial], aim: Aim, fixed: Derived, *, live: bool = Fa
     left_open = {name: [each for each in cells if name in each[0].derived_values] for name in ("rate", "keys")}
     rate, keys, duration = fixed.rate, fixed.keys, fixed.duration
     if rate is None and left_open["rate"]:
-        is_open = not aim.throughput and _is_about_time(cells)
+        changes_rate = any(load_changes(trial.faults) for trial in trials)  # a closed loop has none to change
+        is_open = changes_rate or (not aim.throughput and _is_about_time(cells))
         rate = _rate([needs for _, needs in left_open["rate"]], aim) if is_open else CLOSED_LOOP
     if keys is None and left_open["keys"]:
         few = any(_needs_few_keys(trial, needs) for trial, needs in left_open["keys"])
@@ -98,7 +102,7 @@ def _is_about_time(cells: Sequence[tuple[Trial, Needs]]) -> bool:
 
 
 def _is_endless(trial: Trial) -> bool:
-    return trial.nemesis is not None or trial.derived.repeats_after is not None
+    return trial.nemesis is not None or trial.derived.outlasted is not None
 
 
 def _rate(cells: Sequence[Needs], aim: Aim) -> float:
@@ -141,21 +145,22 @@ def _duration_s(trial: Trial, needs: Needs, least_s: float) -> float:
     if _is_endless(trial):
         measured_s = max(measured_s, ENDLESS_S, ENDLESS_FAILOVERS * needs.failover_s)
     if trial.nemesis is not None:
-        measured_s = max(measured_s, NEMESIS_INTERVALS * seconds(trial.nemesis.interval))
-    ends_s, repeats_after = [seconds(trial.warmup) + measured_s], trial.derived.repeats_after
+        measured_s = max(
+            measured_s, seconds(NEMESIS_INTERVALS * trial.nemesis.interval), seconds(CUT * trial.nemesis.length)
+        )
+    ends_s = [seconds(trial.warmup) + measured_s]
     recovery_s = max(RECOVERY_S, OPERATIONS * needs.operation_s)
-    for fault in trial.faults:
-        if repeats_after is None or fault.at <= repeats_after:
-            failover_s = needs.failover_s if injected([fault]) else 0.0
-            length_s = _length_s(fault, trial, failover_s)
-            # What returns after a long absence may cause a second failover.
-            after_s = max(failover_s, length_s + min(length_s, failover_s))
-            ends_s.append(seconds(fault.at) + after_s + recovery_s)
+    for fault in stated_faults(trial):
+        failover_s = needs.failover_s if injected([fault]) else 0.0
+        length_s = _length_s(fault, trial, failover_s)
+        # What returns after a long absence may cause a second failover.
+        after_s = max(failover_s, length_s + min(length_s, failover_s))
+        ends_s.append(seconds(fault.at) + after_s + recovery_s)
     return max(ends_s)
 
 
 def _length_s(fault: AnyFault, trial: Trial, failover_s: float) -> float:
-    """From the start of a fault to its last step."""
+    """From the start of a fault to its last step, or until what it has held back arrives."""
     match fault:
         case RollingRestart(down=down, gap=gap):
             # The gap after a real server begins only once it answers again.
@@ -165,8 +170,19 @@ def _length_s(fault: AnyFault, trial: Trial, failover_s: float) -> float:
             return seconds(grace + down)
         case Suspend(length=length, resync=resync):
             return seconds(length + (resync or 0))
+        case LeapSecond(smear=smear):
+            return _if_soon_s(smear)
+        case ClockError(offset=offset, daemon=daemon, poll=poll):
+            return _if_soon_s(poll + sum(DAEMONS[daemon].correction(offset) or ()))
+        case LossyLink(loss=loss, length=length):
+            # A connection that has backed off throughout the fault stays silent for as long again.
+            return seconds(length + min(length, longest_back_off(loss)))
         case _:
-            return seconds(length_of(fault))
+            return seconds(length_of(fault)) + added_trip_s(fault)
+
+
+def _if_soon_s(correction: int) -> float:
+    return seconds(correction) if seconds(correction) <= LONGEST_CORRECTION_S else 0.0
 
 
 def _rounded_up(length_s: float) -> float:

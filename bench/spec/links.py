@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import Literal
 
 from msgspec.structs import replace
 
@@ -11,20 +12,34 @@ from ..network.spec import logged_outages, loses_messages
 from ..subject import Subject, subject_of
 from ..trial import Trial
 
+Links = Literal["plain", "reliable"]
 
-def with_default_links(trial: Trial, names: Sequence[str], *, others_lose: bool = False) -> Trial:
+
+def links_of(trials: Sequence[Trial]) -> Links | None:
+    """The links that all these cells get, so that they differ only in their axes; None if none has random loss."""
+    lossy = [each for each in trials if loses_at_random(each)]
+    if not lossy:
+        return None
+    if any(map(_tests_resending, trials)):
+        return "plain"
+    return "reliable" if any(with_default_links(each, ()).network.reliable for each in lossy) else None
+
+
+def with_default_links(trial: Trial, names: Sequence[str], shared: Links | None = None) -> Trial:
     """The trial with reliable links beside a real server and under random loss, unless a subject sends datagrams.
 
     Args:
         trial: with its faults.
         names: the subjects of all cells, which get the same kind of link.
-        others_lose: another cell has reliable links under random loss.
+        shared: see :func:`links_of`.
     """
     subjects = [subject_of(name) for name in dict.fromkeys((trial.protocol, *names))]
     if trial.network.reliable is not None or all(each.real for each in subjects) or any(map(_datagrams, subjects)):
         return trial
     beside_a_server = any(each.real for each in subjects)
-    if beside_a_server or ((others_lose or loses_at_random(trial)) and not _tests_resending(trial, subjects)):
+    repairs = loses_at_random(trial) if shared is None else shared == "reliable"
+    # Maelstrom's protocol promises a program no delivery, so a program must meet lost messages.
+    if beside_a_server or (repairs and not _tests_resending(trial) and not any(each.takes_bin for each in subjects)):
         return replace(trial, network=replace(trial.network, reliable=True))
     return trial
 
@@ -39,11 +54,8 @@ def _datagrams(subject: Subject) -> bool:
     return subject.family.datagrams if subject.system is None else subject.system.capabilities.datagrams
 
 
-def _tests_resending(trial: Trial, subjects: Sequence[Subject]) -> bool:
-    """Whether the trial hunts for bugs, or asks for what only plain links do.
-
-    Maelstrom's protocol promises a program no delivery, so a program must meet lost messages.
-    """
-    hunts = trial.nemesis is not None or trial.mutant is not None or any(each.takes_bin for each in subjects)
+def _tests_resending(trial: Trial) -> bool:
+    """Whether the trial hunts for bugs, or asks for what only plain links do."""
+    hunts = trial.nemesis is not None or trial.mutant is not None
     duplicating = any(isinstance(fault, LossyLink) and fault.duplication for fault in trial.faults)
     return hunts or duplicating or trial.network.duplication > 0 or trial.network.fifo

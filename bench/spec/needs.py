@@ -10,7 +10,9 @@ import msgspec
 
 from protocols.family import Family
 
-from ..network.spec import highest_loss
+from ..faults.spec import AnyFault, LossyLink, SlowDisk, SlowLink, length_of
+from ..network.spec import Network, highest_loss
+from ..network.telling import usual_round_trip
 from ..runtime.conventions import is_users
 from ..subject import Subject, subject_of
 from ..trial import Trial
@@ -18,7 +20,7 @@ from ..trial.durations import Duration, durations, round_trip_s
 from ..trial.mutation import brought
 from ..trial.params import build_configs
 from ..trial.timing import work_s
-from ..units import nanoseconds
+from ..units import nanoseconds, seconds
 from ..workload.choosing import busiest_share
 from ..workload.kind import Kind
 from ..workload.loads import kind_of
@@ -47,6 +49,8 @@ COPIED_BYTES = 20_000_000
 """Bytes of values per second, over all servers."""
 HEADER_BYTES = 200
 """Bytes that a request puts on a link beside its value."""
+PER_OUTAGE = 20
+"""Requests that should be due in the shortest outage in question. The longest of 1,000 random gaps is seven means."""
 
 MANY_KEYS = 4096
 """With so many keys, chance moves the share of a server by less than one percentage point."""
@@ -90,7 +94,7 @@ class _Cell(NamedTuple):
 def needs_of(trial: Trial) -> Needs:
     """The needs of a trial's subject with its parameters, network and kind of workload.
 
-    They do not depend on the trial's duration, rate, faults or seed.
+    They do not depend on the trial's duration, rate or seed, and of its faults only on those that slow a request down.
 
     Raises:
         UsageError: its parameters are invalid.
@@ -107,11 +111,29 @@ def needs_of(trial: Trial) -> Needs:
     return Needs(
         failover_s=failover_s + ELECTION_TRIPS * trip_s * bool(failover_s) + blocked_s,
         operation_s=work_s(found) + max(2.0, cell.kind.turn_trips) * trip_s,
-        rate=min(_cheap_rate(cell, failover_s), _unsaturated_rate(cell, trip_s)),
+        rate=min(_cheap_rate(cell, failover_s), _unsaturated_rate(cell, trip_s), _slowed_rate(cell, trip_s)),
         keys=MANY_KEYS if family.partitioned(server, trial.nodes) else Workload().keys,
         stale=_is_stale(cell),
         detects=detects(family),
     )
+
+
+def stated_faults(trial: Trial) -> Sequence[AnyFault]:
+    """The faults of a trial, without those that follow from its duration."""
+    return trial.faults if trial.derived.outlasted is None else trial.derived.outlasted
+
+
+def added_trip_s(fault: AnyFault) -> float:
+    """The time by which a fault typically lengthens a round trip that ends on a disk, while the fault lasts."""
+    match fault:
+        case SlowLink(extra=extra):
+            return seconds(usual_round_trip(Network(latency=extra)))
+        case SlowDisk(extra=extra):
+            return seconds(extra)
+        case LossyLink(loss=loss) if loss < 1:
+            return 2 * loss * RESEND_S
+        case _:
+            return 0.0
 
 
 def detects(family: Family) -> bool:
@@ -175,6 +197,16 @@ def _unsaturated_rate(cell: _Cell, trip_s: float) -> float:
     if network.bandwidth:
         busy_s = max(busy_s, trial.nodes * (load.value_bytes + HEADER_BYTES) / network.bandwidth)
     return UTILIZATION / busy_s if busy_s else math.inf
+
+
+def _slowed_rate(cell: _Cell, trip_s: float) -> float:
+    """The unsaturated rate during the faults that slow requests down, but enough for each fault to meet requests."""
+    rates = (
+        max(_unsaturated_rate(cell, trip_s + added_s), PER_OUTAGE / seconds(length_of(fault)))
+        for fault in stated_faults(cell.trial)
+        if length_of(fault) and (added_s := added_trip_s(fault))
+    )
+    return min(rates, default=math.inf)
 
 
 def _is_stale(cell: _Cell) -> bool:

@@ -50,7 +50,7 @@ def trial_at(experiment: Experiment, point: Point) -> Trial:
     cell = with_our_workload(cell, subject) if beside else cell
     trial = finished(with_derived(draft(cell, subject), typed, cell), cell, subject)
     trial = trial if tour is None else msgspec.structs.replace(trial, tour=tour)
-    return with_default_links(with_same_load(trial, names), names, others_lose=present().repairs_losses)
+    return with_default_links(with_same_load(trial, names), names, present().links)
 
 
 def trials_of(experiment: Experiment) -> list[Trial]:

@@ -21,7 +21,8 @@ from ..trial import Trial
 from ..trial.derived import Derived
 from .building.faults import repetitions
 from .deriving import Aim, derive
-from .links import loses_at_random, with_default_links
+from .links import Links, links_of
+from .needs import stated_faults
 
 CYCLES = 3
 """A fault that repeats without an end happens at least so many times."""
@@ -35,13 +36,13 @@ class Shared:
         values: it takes these, and derives only the others.
         aim: of the experiment's goal.
         protocols: the subjects of all cells.
-        repairs_losses: some cell has reliable links under random loss, so the cells without loss get them too.
+        links: those of all cells, if one of them has random loss.
     """
 
     values: Derived = field(default_factory=Derived)
     aim: Aim = field(default_factory=Aim)
     protocols: tuple[str, ...] = ()
-    repairs_losses: bool = False
+    links: Links | None = None
 
 
 _SHARED: ContextVar[Shared | None] = ContextVar("shared", default=None)
@@ -65,11 +66,11 @@ def present() -> Shared:
 def shared_by(trials: Sequence[Trial], aim: Aim, fixed: Derived | None = None, *, live: bool = False) -> Shared:
     """What these cells have in common; see :func:`.deriving.derive`. Trials that were built by hand have no say."""
     made = [trial for trial in trials if trial.derived_values]
-    repairs_losses = any(with_default_links(each, ()).network.reliable for each in trials if loses_at_random(each))
+    links = links_of(trials)
     if not made:
-        return Shared(repairs_losses=repairs_losses)
+        return Shared(links=links)
     protocols = tuple(dict.fromkeys(trial.protocol for trial in made))
-    return Shared(derive(made, aim, fixed or Derived(), live=live), aim, protocols, repairs_losses)
+    return Shared(derive(made, aim, fixed or Derived(), live=live), aim, protocols, links)
 
 
 def within(shared: Shared, build: Callable[..., Trial]) -> Callable[..., Trial]:
@@ -96,7 +97,7 @@ def outlasting(trial: Trial, faults: Iterable[str | AnyFault], *, preset: bool =
     Raises:
         UsageError: a fault is malformed.
     """
-    last, endless = [], preset or trial.derived.repeats_after is not None
+    last, endless = [], preset or trial.derived.outlasted is not None
     for fault, every, until in repetitions(faults):
         if every is None:
             last.append(fault)
@@ -104,5 +105,5 @@ def outlasting(trial: Trial, faults: Iterable[str | AnyFault], *, preset: bool =
         again = CYCLES - 1 if until is None else max(0, until - 1 - fault.at) // every
         last.append(replace(fault, at=fault.at + again * every))
         endless |= until is None
-    repeats_after = max([trial.derived.repeats_after or 0, *(each.at for each in last)]) if endless else None
-    return replace(trial, faults=(*trial.faults, *last), derived=replace(trial.derived, repeats_after=repeats_after))
+    outlasted = (*stated_faults(trial), *last) if endless else None
+    return replace(trial, faults=(*trial.faults, *last), derived=replace(trial.derived, outlasted=outlasted))

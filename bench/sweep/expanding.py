@@ -92,7 +92,7 @@ def expand_grid(sweep: Sweep, options: Options) -> Grid:
     limits.CELLS.check_total(len(plain) * len(faults.points), "the grid with its faults")
     shared = shared_by_cells(sweep, options, plain, faults)
     changed = any(each.template.with_derived(shared.values) != each.template for each in plain)
-    if changed or len(shared.protocols) > 1 or shared.repairs_losses:
+    if changed or len(shared.protocols) > 1 or shared.links:
         refused.clear()
         sweep = replace(sweep, trial=within(shared, sweep.trial or trial_of))
         plain = _cells_without_faults(sweep, options.overrides, faults, refused)

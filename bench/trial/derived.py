@@ -7,6 +7,7 @@ from typing import Any
 
 import msgspec
 
+from ..faults.spec import AnyFault
 from ..units import exact_duration, plural
 
 CLOSED_LOOP = 0.0
@@ -25,13 +26,14 @@ class Derived(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True, eq=
         duration: ns of load.
         rate: requests per second, or :data:`CLOSED_LOOP`.
         keys: their number.
-        repeats_after: if the trial's faults fill whatever duration it has, the ns after which they only repeat.
+        outlasted: if some of the trial's faults fill whatever duration it has, those that the load has to outlast.
+            The others follow from the duration, so nothing is derived from them.
     """
 
     duration: int | None = None
     rate: float | None = None
     keys: int | None = None
-    repeats_after: int | None = None
+    outlasted: tuple[AnyFault, ...] | None = None
 
     def __eq__(self, other: object) -> bool:
         return isinstance(other, Derived)

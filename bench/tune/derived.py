@@ -11,7 +11,8 @@ from ..spec.needs import needs_of
 from ..spec.sharing import shared_by
 from ..summary.aim import aim_of
 from ..trial import Trial
-from .runtimes import corners
+from .declarations import Point
+from .runtimes import corners, ends_of
 from .study import Study
 
 
@@ -25,8 +26,22 @@ def with_shared(study: Study) -> Study:
     return replace(study, shared=shared_by(list(_at_corners(study)), aim))
 
 
+def _extremes(study: Study) -> list[Point]:
+    """The corners, and the outer two with each other end or choice of one parameter.
+
+    Choices have no order, and the low end of one range may need as much as the high end of another.
+    """
+    found, ends = corners(study), ends_of(study)
+    for side in (0, -1):
+        corner = {name: values[side] for name, values in ends.items()}
+        for point in (corner | {name: value} for name, values in ends.items() for value in values):
+            if point not in found and study.valid(point):
+                found.append(point)
+    return found
+
+
 def _at_corners(study: Study) -> Iterator[Trial]:
-    for point in (each for corner in corners(study) for each in study.under_each(corner)):
+    for point in (each for corner in _extremes(study) for each in study.under_each(corner)):
         with suppress(UsageError):  # an invalid candidate is reported when the study is checked
             if (trial := study.build(point, 1)).derived_values:
                 needs_of(trial)

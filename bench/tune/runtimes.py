@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import replace
 from itertools import islice, product
+from typing import Any
 
 from ..errors import UsageError, unknown_name
 from .declarations import Choice, Point
@@ -62,9 +64,14 @@ def sized_for_live(study: Study) -> Study:
     )
 
 
+def ends_of(study: Study) -> dict[str, Sequence[Any]]:
+    """Maps each parameter to the ends of its range, or to all of its choices."""
+    return {name: r.values if isinstance(r, Choice) else (r.low, r.high) for name, r in study.parameters.items()}
+
+
 def corners(study: Study) -> list[Point]:
     """The defaults, and the lowest and the highest corner of the ranges; all valid corners if some may be invalid."""
-    ends = {name: r.values if isinstance(r, Choice) else (r.low, r.high) for name, r in study.parameters.items()}
+    ends = ends_of(study)
     if study.admits is not None:
         every = (dict(zip(ends, values, strict=True)) for values in product(*ends.values()))
         return [point for point in islice(every, MOST_CORNERS) if study.valid(point)]

@@ -52,6 +52,15 @@ def load(trial: Trial) -> tuple[float, float | None]:
         ({"fault": "rolling-restart at 1s for 1s gap 2s"}, (15, 200)),  # three turns of 3 s, then as above
         ({"fault": "drain n1 at 1s for 1s grace 4s"}, (11, 200)),
         ({"fault": "surge by 2x at 1s for 2s"}, (5, 200)),  # it causes no failover
+        ({"fault": "surge by 2x at 1s for 2s", "mutant": "double-vote"}, (5, 200)),
+        ({"fault": "slow-disk n1 by 5s at 1s for 1s"}, (12, 200)),  # the last sync ends at 7 s
+        ({"fault": "slow-link n1 by 2s at 1s for 1s"}, (11, 200)),  # the last round trip ends at 6 s
+        ({"fault": "lossy-link n1 by 0.7 at 1s for 10s"}, (26, 200)),  # a connection may be silent until 21 s
+        ({"fault": "lossy-link n1 by 0.02 at 1s for 10s"}, (18, 200)),  # it backs off for 1.6 s
+        ({"fault": "leap-second n1 at 1s smear 20s"}, (26, 200)),
+        ({"fault": "leap-second n1 at 1s smear 86400s"}, (6, 200)),
+        ({"fault": "clock-error n1 by -1s under chrony at 1s poll 10s"}, (28, 200)),  # the slew takes 12 s
+        ({"fault": "clock-error n1 by -1s under ntpd at 1s"}, (6, 200)),  # the step comes after 900 s
         ({"fault": f"{CRASH} for 1s every 10s"}, (26, 200)),  # the third is at 21 s
         ({"fault": f"{CRASH} for 1s every 10s until 12s"}, (16, 200)),
         ({"fault": CRASH, "nodes": 21}, (24, 100)),
@@ -60,6 +69,7 @@ def load(trial: Trial) -> tuple[float, float | None]:
         ({"fault": CRASH, "duration": 2, "rate": 7}, (2, 7)),
         ({"nemesis": True}, (12, 200)),  # four failovers
         ({"nemesis": True, "nemesis_interval": 3}, (30, 200)),
+        ({"nemesis": True, "nemesis_length": 5}, (20, 200)),
         ({"mutant": "double-vote", "fault": CRASH}, (6, None)),
     ],
 )
@@ -99,6 +109,39 @@ def test_a_value_that_a_script_sets_afterwards_wins() -> None:
 def test_all_cells_get_as_many_repetitions() -> None:
     trials = by_hand(lambda nodes: bench.make_trial("raft", nodes=nodes, fault=f"{CRASH} for 1s every 10s"))
     assert [(each.duration / SECOND, len(each.faults)) for each in trials] == [(84, 9)] * 2
+
+
+@pytest.mark.parametrize(
+    ("options", "duration_s"),
+    [
+        ({"fault": ["pause follower at 1s for 8s every 9s", "crash leader at 40s"]}, 45),
+        ({"faults": "omission", "fault": "pause n1 at 20s for 1s"}, 25),
+    ],
+)
+def test_faults_that_follow_from_the_duration_do_not_lengthen_it(options: dict[str, Any], duration_s: int) -> None:
+    (cell,) = Sweep.of("raft", runtime="sim", **options).cells()
+    assert load(cell.template) == load(bench.make_trial("raft", **options)) == (duration_s, 200)
+
+
+def test_a_study_lasts_as_long_as_a_choice_in_the_middle_needs(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("bench.tune.exports.write_report", lambda _, folder: (folder / "report.html",))
+    words = f"tune raft nodes=3,5,4 --fault '{CRASH}' --runtime sim --seeds 1 --confirm 2 --rate 50 --jobs 1 --want p50"
+    CliRunner().invoke(main, [*shlex.split(words), "--out", str(tmp_path)])
+    assert {load(row.result.spec) for row in RunFolder(tmp_path).rows()} == {(8, 50)}
+
+
+@pytest.mark.parametrize(
+    "grid",
+    [
+        {"fifo": [False, True]},
+        {"duplication": [0.0, 0.1]},
+        {"fault": ["none", "lossy-link n1 by 0.1 duplication 0.1 at 1s for 1s"]},
+    ],
+)
+def test_all_cells_have_plain_links_if_one_needs_them(grid: dict[str, list[Any]]) -> None:
+    trials = [cell.template for cell in Sweep.of("raft", grid, loss=0.01, runtime="sim").cells()]
+    assert [bool(each.network.reliable) for each in trials] == [False, False]
+    assert [bool(trial_of(command_of(each)).network.reliable) for each in trials] == [False, False]
 
 
 def test_the_cell_without_a_fault_has_the_load_of_the_others() -> None:

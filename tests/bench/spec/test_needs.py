@@ -62,6 +62,11 @@ def test_the_failover_follows_from_the_parameters(protocol: str, options: dict[s
         ("setnx", {"latency": "40ms", "keys": 1}, 0.5 / (6 * 0.08)),
         ("setnx", {"latency": "40ms", "loss": 0.05}, 0.5 * 16 / (6 * (0.08 + 2 * 0.05 * 0.2))),
         ("setnx", {"param": {"work_s": 0.1}}, 0.5 * 16 / 0.1),
+        ("setnx", {"fault": "slow-link n1 by 100ms at 1s for 5s"}, 0.5 * 16 / (6 * 0.2)),
+        ("setnx", {"fault": "slow-disk n1 by 100ms at 1s for 5s"}, 0.5 * 16 / (6 * 0.1)),
+        ("setnx", {"fault": "lossy-link n1 by 0.1 at 1s for 5s"}, 0.5 * 16 / (6 * 2 * 0.1 * 0.2)),
+        ("setnx", {"fault": "slow-link n1 by 1s at 1s for 2s"}, 20 / 2),
+        ("raft", {"fault": "slow-link n1 by 100ms at 1s for 5s"}, 2000),
         ("percolator", {"latency": "40ms"}, 0.5 * 16 / (16 * 0.08)),
         ("etcd", {}, 100),
         ("etcd", {"param": {"election_timeout_s": 5.0}}, 300 / 10),
@@ -81,7 +86,7 @@ def test_a_users_protocol_gets_a_modest_rate_and_may_declare_its_failover() -> N
     assert (slow.failover_s, slow.rate) == (30, 300 / 30)
 
 
-def test_needs_do_not_depend_on_the_duration_the_rate_the_faults_or_the_seed() -> None:
+def test_needs_do_not_depend_on_the_duration_the_rate_a_crash_or_the_seed() -> None:
     other = {"duration": 100, "rate": 7, "fault": "crash n1 at 1s", "seed": 9}
     for protocol in ("tcc", "jobs", "chubby"):
         assert needs(protocol, "1ms") == needs(protocol, "1ms", **other)
