@@ -68,7 +68,7 @@ SHORT = short_help.ShortHelp(
         "--runtime": "Simulate (the default), or run real processes.",
         "--nodes": "Number of servers.",
         "--param": "Set a parameter. See 'bench list PROTOCOL'.",
-        "--rate": "Operations per second. Without it, a closed loop.",
+        "--rate": "Operations per second, as an open loop.",
         "--duration": "Length of the load, such as 500ms or 10s.",
         "--latency": "One-way delay of each message, such as 2ms.",
         "--explain": "Show where the mean latency is spent.",

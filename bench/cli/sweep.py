@@ -82,7 +82,7 @@ SHORT = short_help.ShortHelp(
     },
     options={
         "--fault": short_help.FAULT,
-        "--rate": "Operations per second. Without it, a closed loop.",
+        "--rate": "Operations per second, as an open loop.",
         "--duration": "Length of each trial's load, such as 500ms or 10s.",
         "--latency": "One-way delay of each message, such as 2ms.",
         "--runtime": "Simulate, or run on Ray actors (the default).",

@@ -87,7 +87,7 @@ SHORT = short_help.ShortHelp(
         "--want": "Bounds, then the goal: 'p99 <= 50ms, then outage'.",
         "--fault": short_help.FAULT,
         "--across": "Try each candidate under these; the worst counts.",
-        "--rate": "Operations per second. Without it, a closed loop.",
+        "--rate": "Operations per second, as an open loop.",
         "--latency": "One-way delay of each message, such as 2ms.",
         "--runtime": "Simulate, or run on Ray actors (the default).",
         "--candidates": "Number of settings to try.",

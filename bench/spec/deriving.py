@@ -17,6 +17,7 @@ from ..trial.derived import CLOSED_LOOP, Derived
 from ..units import nanoseconds, seconds
 from ..workload.loads import REGISTER, kind_of
 from ..workload.spec import Workload
+from .links import loses_at_random
 from .needs import PER_OUTAGE, Needs, added_trip_s, needs_of, stated_faults
 
 SIMULATED_S, LIVE_S, REAL_S = 1.0, 3.0, 5.0
@@ -27,8 +28,10 @@ ENDLESS_S, ENDLESS_FAILOVERS = 5.0, 4
 """Faults that fill any duration get at least so many seconds, and so many times the slowest failover."""
 OPERATIONS = 10
 """A load, and its recovery, last for at least so many requests in a row. Few are then cut off at its ends."""
-REQUESTS, LONGEST_FOR_REQUESTS_S = 125, 60.0
-"""An open loop lasts for so many requests, within so many seconds. A p99 needs 100, and clients connect first."""
+REQUESTS, LONGEST_FOR_REQUESTS_S = 100, 60.0
+"""An open loop lasts for the requests that a p99 needs, or for more if the goal needs them, within so many seconds."""
+SPARE = 1.25
+"""The factor by which a load has more requests than it needs, because clients connect first."""
 RATE = 200.0
 """Requests per second of a derived open loop, unless a cell sustains fewer or an outage needs more."""
 RARELY_OVERWRITTEN = 100_000
@@ -46,11 +49,13 @@ class Aim(NamedTuple):
         throughput: it is about throughput, which an open loop would only repeat.
         outage_s: its tightest bound on an outage.
         lost_writes: it is about lost writes, and not about stale reads, which need requests that meet on a key.
+        requests: how many its highest percentile needs, such as 1,000 for a p99.9. It is 0 if it names no latency.
     """
 
     throughput: bool = False
     outage_s: float = math.inf
     lost_writes: bool = False
+    requests: int = 0
 
 
 def derive(trials: Sequence[Trial], aim: Aim, fixed: Derived, *, live: bool = False) -> Derived:
@@ -76,7 +81,7 @@ def derive(trials: Sequence[Trial], aim: Aim, fixed: Derived, *, live: bool = Fa
         few = any(_needs_few_keys(trial, needs) for trial, needs in left_open["keys"])
         keys = max(_keys(trial, Workload().keys if few else needs.keys, aim) for trial, needs in left_open["keys"])
     if duration is None and (timed := [each for each in cells if "duration" in each[0].derived_values]):
-        least_s = max(_least_s(trials, live), _for_requests_s([trial for trial, _ in timed], rate))
+        least_s = max(_least_s(trials, live), _for_requests_s(timed, rate, aim))
         duration = nanoseconds(_rounded_up(max(_duration_s(trial, needs, least_s) for trial, needs in timed)))
     return Derived(duration=duration, rate=rate, keys=keys)
 
@@ -98,7 +103,7 @@ def _is_about_time(cells: Sequence[tuple[Trial, Needs]]) -> bool:
     """
     if any(trial.mutant is not None for trial, _ in cells):
         return False
-    return any(trial.faults or _is_endless(trial) or needs.detects for trial, needs in cells)
+    return any(trial.faults or _is_endless(trial) or loses_at_random(trial) or needs.detects for trial, needs in cells)
 
 
 def _is_endless(trial: Trial) -> bool:
@@ -131,10 +136,18 @@ def _least_s(trials: Sequence[Trial], live: bool) -> float:
     return LIVE_S if live or any(trial.runtime == "ray" for trial in trials) else SIMULATED_S
 
 
-def _for_requests_s(trials: Sequence[Trial], derived_rate: float | None) -> float:
+def _for_requests_s(cells: Sequence[tuple[Trial, Needs]], derived_rate: float | None, aim: Aim) -> float:
     """The highest rate decides, or the lowest value of an axis ``rate`` would make all other cells costly."""
-    rates = [derived_rate if "rate" in each.derived_values else each.workload.rate for each in trials]
-    return min(REQUESTS / max(filter(None, rates)), LONGEST_FOR_REQUESTS_S) if all(rates) else 0.0
+    rates = [derived_rate if "rate" in trial.derived_values else trial.workload.rate for trial, _ in cells]
+    if not all(rates) and aim.requests <= REQUESTS:  # a sweep ranks by the p99 unasked, and must equal a single run
+        return 0.0
+    highest = max(rate or _closed_rate(*cell) for rate, cell in zip(rates, cells, strict=True))
+    return min(SPARE * max(REQUESTS, aim.requests) / highest, LONGEST_FOR_REQUESTS_S)
+
+
+def _closed_rate(trial: Trial, needs: Needs) -> float:
+    """Requests per second of a closed loop, as far as round trips and stated service times limit them."""
+    return trial.workload.clients * trial.workload.threads / needs.operation_s if needs.operation_s else math.inf
 
 
 def _duration_s(trial: Trial, needs: Needs, least_s: float) -> float:

@@ -100,7 +100,7 @@ class TrialOptions(Layer):
     )
     rate: float | None = option(
         LOAD, Number(), "Operations per second (open loop).",
-        default="with faults, one that every cell should sustain; otherwise a closed loop",
+        default="with faults or loss, one that every cell should sustain; otherwise a closed loop",
         axis=CONDITION, into="workload.rate",
     )
     arrival: str | None = option(

@@ -67,6 +67,9 @@ def load(trial: Trial) -> tuple[float, float | None]:
         ({"fault": CRASH, "clients": 2}, (6, None)),
         ({"fault": CRASH, "threads": 2}, (6, None)),
         ({"fault": CRASH, "duration": 2, "rate": 7}, (2, 7)),
+        ({"loss": 0.01}, (1, 200)),
+        ({"loss": 0.01, "clients": 8}, (1, None)),
+        ({"loss": 0}, (1, None)),
         ({"nemesis": True}, (12, 200)),  # four failovers
         ({"nemesis": True, "nemesis_interval": 3}, (30, 200)),
         ({"nemesis": True, "nemesis_length": 5}, (20, 200)),
@@ -164,6 +167,26 @@ def test_the_cell_without_a_fault_has_the_load_of_the_others() -> None:
 def test_the_goal_shapes_the_load(want: str, rate: float | None, keys: int) -> None:
     (cell,) = Sweep.of("raft", fault=CRASH, runtime="sim").chosen(Options(want=want))
     assert (cell.template.workload.rate, cell.template.workload.keys) == (rate, keys)
+
+
+@pytest.mark.parametrize(
+    ("want", "options", "duration_s"),
+    [
+        ("p99 <= 1s", {}, 2),  # ten requests in a row
+        ("p99.9 <= 1s", {}, 32),  # 1,250 requests of 8 clients, each of which sends 5 per second
+        ("p99.9 <= 1s", {"threads": 4}, 8),
+        ("p50, then p99.9", {"rate": 100}, 13),
+        ("p99.9 <= 1s", {"rate": 1}, 60),
+        ("p99.9 <= 1s", {"duration": 3}, 3),
+    ],
+)
+def test_a_load_lasts_for_the_percentile_of_its_goal(
+    monkeypatch: pytest.MonkeyPatch, want: str, options: dict[str, Any], duration_s: int
+) -> None:
+    slow = Needs(failover_s=1, operation_s=0.2, rate=1000, keys=16, detects=False)
+    monkeypatch.setattr("bench.spec.deriving.needs_of", lambda trial: slow)
+    (cell,) = Sweep.of("raft", runtime="sim", **options).chosen(Options(want=want))
+    assert cell.template.duration == duration_s * SECOND
 
 
 def test_a_load_that_only_reads_finds_its_keys_written() -> None:
