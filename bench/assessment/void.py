@@ -18,7 +18,7 @@ from ..metrics import outage, recovery, tradeoffs
 from ..metrics.overload import overloaded
 from ..metrics.series import period_of
 from ..metrics.silences import maximal_gap_quantile
-from ..network.spec import loses_messages
+from ..network.spec import has_jitter, loses_messages
 from ..runtime import opinions
 from ..subject import subject_of
 from ..trial import (
@@ -95,7 +95,9 @@ def why_void(
             return Void(f"only {were(counted.ok, 'operation')} acknowledged {needed}")
         if (nothing := vacuous(record.history, family, trial.workload)) and not _only_reads(record.history):
             return Void(nothing)
-    if nothing := opinions.vacuous(record, family, lossy=loses_messages(trial.network)):
+    if nothing := opinions.vacuous(
+        record, family, lossy=loses_messages(trial.network), jitter=has_jitter(trial.network)
+    ):
         return Void(nothing)
     short = shortfall(trial, record, gap)
     return Void(short, "shortfall") if short and not _limited_as_asked(trial, record, family) else None

@@ -174,7 +174,14 @@ def test_loss_excuses_a_recent_mistake_and_no_missed_crash(
 
 
 @pytest.mark.parametrize(
-    "trouble", [{"loss": 0.1, "reliable": False}, {"fault": "pause n2 at 500ms for 200ms"}], ids=["loss", "pause"]
+    "trouble",
+    [
+        {"loss": 0.1, "reliable": False},
+        {"fault": "pause n2 at 500ms for 200ms"},
+        {"latency": "lognormal(5ms, 0.8)"},
+        {"network": "ec2-2013"},
+    ],
+    ids=["loss", "pause", "jitter", "regions"],
 )
 def test_a_detector_that_was_not_misled_has_no_false_suspicions(trouble: dict[str, object]) -> None:
     result = bench.run_trial("heartbeat", param={"pause_s": 2}, rate=20, duration=2, **trouble).result
