@@ -58,7 +58,7 @@ class Side:
     ranking: tuple[Measure, ...] = ()
     shown: tuple[Measure, ...] = ()
     allowed: tuple[str, ...] = ()
-    meanings: Mapping[str, Hashable] = field(default_factory=dict)
+    meanings: Mapping[str, tuple[Hashable, str]] = field(default_factory=dict)
 
     def named_like(self, other: Side) -> Side:
         """This side, in which a cell with the same values as one of the other side has that one's name."""
@@ -76,6 +76,11 @@ class Side:
     def derived(self) -> Derived:
         """The duration, rate and keys that were derived for its trials."""
         return Derived.of(*(each.spec.derived_values for trials in self.cells.values() for each in trials))
+
+    @property
+    def identities(self) -> frozenset[Hashable]:
+        """What the cells of a sweep mean, in whichever runtime they ran."""
+        return frozenset(cell for cell, _ in self.meanings.values())
 
     @property
     def code(self) -> str:

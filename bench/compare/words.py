@@ -30,7 +30,7 @@ OVERLAPPING = (
     "trials could tell."
 )
 OTHER_DEFAULTS = (
-    "UNKNOWN: the two sides derived different loads ({}), so run the later one with --baseline, which takes the "
+    "UNKNOWN: the two sides derived different loads ({}), so run the same cells with --baseline, which takes the "
     "baseline's values"
 )
 OTHER_RULES = (

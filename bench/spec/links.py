@@ -36,11 +36,13 @@ def with_default_links(trial: Trial, names: Sequence[str], shared: Links | None 
     subjects = [subject_of(name) for name in dict.fromkeys((trial.protocol, *names))]
     if trial.network.reliable is not None or all(each.real for each in subjects) or any(map(_datagrams, subjects)):
         return trial
-    beside_a_server = any(each.real for each in subjects)
-    repairs = loses_at_random(trial) if shared is None else shared == "reliable"
-    # Maelstrom's protocol promises a program no delivery, so a program must meet lost messages.
-    if beside_a_server or (repairs and not _tests_resending(trial) and not any(each.takes_bin for each in subjects)):
+    if any(each.real for each in subjects):
         return replace(trial, network=replace(trial.network, reliable=True))
+    # Maelstrom's protocol promises a program no delivery, so a program must meet lost messages.
+    if _tests_resending(trial) or any(each.takes_bin for each in subjects):
+        return trial
+    if shared == "reliable" or loses_at_random(trial):
+        return replace(trial, network=replace(trial.network, reliable=shared != "plain"))
     return trial
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Hashable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Literal
@@ -32,6 +32,7 @@ class Options(Running):
         exact: filled in: seeds were asked for and no budget was, so the sweep's own budget limits only live trials.
         reports: filled in: a report follows the trials.
         derived: filled in: the derived values of the baseline.
+        baseline_cells: filled in: the identities of its cells.
     """
 
     overrides: Sequence[str] = ()
@@ -42,6 +43,7 @@ class Options(Running):
     exact: bool = False
     reports: bool = False
     derived: Derived | None = None
+    baseline_cells: frozenset[Hashable] | None = None
 
     # fmt: off
     show: Sequence[str] = option(

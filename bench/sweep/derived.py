@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 
 from ..errors import UsageError
 from ..results.grid import Cell
+from ..results.spelling import identity
 from ..results.store import RunFolder
 from ..spec.deriving import kept
 from ..spec.fault_axes import FaultAxes
@@ -28,6 +29,8 @@ def shared_by_cells(sweep: Sweep, options: Options, plain: Sequence[Cell], fault
     metrics = [(sweep.metric, None), *((each.metric, each.at_most) for each in sweep.thresholds)]
     aim, trials = aim_of(options.want or sweep.want, metrics), list(_stand_ins(plain, faults))
     of_baseline = options.derived or Derived()
+    if _goes_beyond_baseline(options, plain, faults):
+        of_baseline = kept(of_baseline, shared_by(trials, aim, live=bool(options.live)).values, aim)
     shared = shared_by(trials, aim, of_baseline, live=bool(options.live))
     if not (stored := _stored(options)).values():
         return shared
@@ -36,12 +39,26 @@ def shared_by_cells(sweep: Sweep, options: Options, plain: Sequence[Cell], fault
 
 
 def changes(options: Options, derived: Derived) -> list[str]:
-    """A sentence if a resumed folder cannot keep the values that it has, so that its trials run again."""
-    before, now = _stored(options).values(), derived.values()
-    if not (names := [name for name in before if now.get(name, before[name]) != before[name]]):
-        return []
-    said = listed([f"{derived_text(name, now[name])} instead of {derived_text(name, before[name])}" for name in names])
-    return [f"These cells need {said}, so the stored trials run again."]
+    """A sentence each if the cells cannot have the values of a resumed folder, or those of the baseline."""
+    sources = (
+        (_stored(options), "the stored trials run again"),
+        (options.derived or Derived(), "their metrics are not compared with those of the baseline"),
+    )
+    return [f"These cells need {said}, so {so}." for before, so in sources if (said := _instead(before, derived))]
+
+
+def _instead(earlier: Derived, derived: Derived) -> str:
+    before, now = earlier.values(), derived.values()
+    names = [name for name in before if now.get(name, before[name]) != before[name]]
+    said = [f"{derived_text(name, now[name])} instead of {derived_text(name, before[name])}" for name in names]
+    return listed(said) if said else ""
+
+
+def _goes_beyond_baseline(options: Options, plain: Sequence[Cell], faults: FaultAxes) -> bool:
+    """Whether there is a cell for which the baseline's values were not derived."""
+    if options.baseline_cells is None:
+        return False
+    return any(identity(cell.point | each) not in options.baseline_cells for cell in plain for each in faults.points)
 
 
 def _stored(options: Options) -> Derived:

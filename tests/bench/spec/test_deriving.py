@@ -144,7 +144,7 @@ def test_a_study_lasts_as_long_as_a_choice_in_the_middle_needs(tmp_path: Path, m
 def test_all_cells_have_plain_links_if_one_needs_them(grid: dict[str, list[Any]]) -> None:
     trials = [cell.template for cell in Sweep.of("raft", grid, loss=0.01, runtime="sim").cells()]
     assert [bool(each.network.reliable) for each in trials] == [False, False]
-    assert [bool(trial_of(command_of(each)).network.reliable) for each in trials] == [False, False]
+    assert [trial_of(command_of(each)) for each in trials] == trials
 
 
 def test_the_cell_without_a_fault_has_the_load_of_the_others() -> None:
@@ -230,6 +230,20 @@ def test_a_baseline_supplies_its_values(tmp_path: Path) -> None:
     assert swept(tmp_path / "after", "3", "--baseline", str(tmp_path / "before"))[0] == {(7, 200)}
     words = ["run", "raft", "--fault", CRASH, "--no-store", "--json", "-", "--baseline", str(tmp_path / "after")]
     assert msgspec.json.decode(CliRunner().invoke(main, words).stdout)["duration_s"] == 7
+
+
+@pytest.mark.usefixtures("_no_report")
+def test_a_cell_that_the_baseline_lacks_gets_the_time_that_it_needs(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    baseline = ("--baseline", str(tmp_path / "before"))
+    swept(tmp_path / "before", "4")
+    assert swept(tmp_path / "smaller", "3,4", *baseline)[0] == {(7, 200)}
+    loads, output = swept(tmp_path / "larger", "4,5", *baseline)
+    assert loads == {(8, 200)} and "a duration of 8s instead of a duration of 7s" in output
+    # Code that has become slower to fail over must still be compared under the baseline's load.
+    monkeypatch.setattr("bench.spec.deriving.needs_of", lambda _: Needs(9, 0.001, 3000, 16, detects=False))
+    assert swept(tmp_path / "slower", "4", *baseline)[0] == {(7, 200)}
 
 
 def test_sides_that_derived_different_values_are_not_compared() -> None:
