@@ -12,6 +12,7 @@ import msgspec
 from protocols.parameters import PER_TRIAL
 
 from ..errors import UsageError
+from ..faults.notation import format_fault
 from ..metrics.catalog import STALENESS
 from ..results.grid import describe
 from ..results.mirror import fetched
@@ -78,9 +79,10 @@ class Side:
         return Derived.of(*(each.spec.derived_values for trials in self.cells.values() for each in trials))
 
     @property
-    def identities(self) -> frozenset[Hashable]:
-        """What the cells of a sweep mean, in whichever runtime they ran."""
-        return frozenset(cell for cell, _ in self.meanings.values())
+    def covered(self) -> frozenset[Hashable]:
+        """What its values were derived for: the identities of a sweep's cells, and the notation of their faults."""
+        faults = (fault for trials in self.cells.values() for each in trials[:1] for fault in each.spec.faults)
+        return frozenset([*(cell for cell, _ in self.meanings.values()), *map(format_fault, faults)])
 
     @property
     def code(self) -> str:

@@ -32,7 +32,7 @@ class Options(Running):
         exact: filled in: seeds were asked for and no budget was, so the sweep's own budget limits only live trials.
         reports: filled in: a report follows the trials.
         derived: filled in: the derived values of the baseline.
-        baseline_cells: filled in: the identities of its cells.
+        baseline_covers: filled in: the identities of its cells, and their faults.
     """
 
     overrides: Sequence[str] = ()
@@ -43,7 +43,7 @@ class Options(Running):
     exact: bool = False
     reports: bool = False
     derived: Derived | None = None
-    baseline_cells: frozenset[Hashable] | None = None
+    baseline_covers: frozenset[Hashable] | None = None
 
     # fmt: off
     show: Sequence[str] = option(

@@ -7,12 +7,13 @@ from contextlib import suppress
 from typing import TYPE_CHECKING
 
 from ..errors import UsageError
+from ..faults.notation import format_fault
 from ..results.grid import Cell
 from ..results.spelling import identity
 from ..results.store import RunFolder
 from ..spec.deriving import kept
 from ..spec.fault_axes import FaultAxes
-from ..spec.needs import needs_of
+from ..spec.needs import needs_of, stated_faults
 from ..spec.sharing import Shared, outlasting, shared_by
 from ..spec.sweep_options import Options
 from ..summary.aim import aim_of
@@ -29,7 +30,7 @@ def shared_by_cells(sweep: Sweep, options: Options, plain: Sequence[Cell], fault
     metrics = [(sweep.metric, None), *((each.metric, each.at_most) for each in sweep.thresholds)]
     aim, trials = aim_of(options.want or sweep.want, metrics), list(_stand_ins(plain, faults))
     of_baseline = options.derived or Derived()
-    if _goes_beyond_baseline(options, plain, faults):
+    if _goes_beyond_baseline(options, plain, faults, trials):
         of_baseline = kept(of_baseline, shared_by(trials, aim, live=bool(options.live)).values, aim)
     shared = shared_by(trials, aim, of_baseline, live=bool(options.live))
     if not (stored := _stored(options)).values():
@@ -54,11 +55,13 @@ def _instead(earlier: Derived, derived: Derived) -> str:
     return listed(said) if said else ""
 
 
-def _goes_beyond_baseline(options: Options, plain: Sequence[Cell], faults: FaultAxes) -> bool:
-    """Whether there is a cell for which the baseline's values were not derived."""
-    if options.baseline_cells is None:
+def _goes_beyond_baseline(options: Options, plain: Sequence[Cell], faults: FaultAxes, trials: Sequence[Trial]) -> bool:
+    """Whether there is a cell or a fault for which the baseline's values were not derived."""
+    if options.baseline_covers is None:
         return False
-    return any(identity(cell.point | each) not in options.baseline_cells for cell in plain for each in faults.points)
+    cells = {identity(cell.point | each) for cell in plain for each in faults.points}
+    stated = {format_fault(fault) for trial in trials for fault in stated_faults(trial)}
+    return not options.baseline_covers.issuperset([*cells, *stated])
 
 
 def _stored(options: Options) -> Derived:

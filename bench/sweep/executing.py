@@ -89,7 +89,7 @@ def _execute(sweep: Sweep, options: Options, script: str, path: Path | None) -> 
     options = replace(sweep.resolve(options), script="" if path is None else typed_name(path), reports=True)
     before = None if options.baseline is None else baseline(options.baseline, force=options.force)
     if before is not None:
-        options = replace(options, derived=before.derived, baseline_cells=before.identities)
+        options = replace(options, derived=before.derived, baseline_covers=before.covered)
     budget = options.budget_s
     if budget is not None:
         options = replace(options, budget_s=budget - min(REPORT_S, 0.1 * budget))

@@ -233,7 +233,7 @@ def test_a_baseline_supplies_its_values(tmp_path: Path) -> None:
 
 
 @pytest.mark.usefixtures("_no_report")
-def test_a_cell_that_the_baseline_lacks_gets_the_time_that_it_needs(
+def test_a_cell_or_fault_that_the_baseline_lacks_gets_the_time_that_it_needs(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     baseline = ("--baseline", str(tmp_path / "before"))
@@ -241,6 +241,7 @@ def test_a_cell_that_the_baseline_lacks_gets_the_time_that_it_needs(
     assert swept(tmp_path / "smaller", "3,4", *baseline)[0] == {(7, 200)}
     loads, output = swept(tmp_path / "larger", "4,5", *baseline)
     assert loads == {(8, 200)} and "a duration of 8s instead of a duration of 7s" in output
+    assert swept(tmp_path / "later", "4", "--fault", "pause n1 at 3s for 1s", *baseline)[0] == {(9, 200)}
     # Code that has become slower to fail over must still be compared under the baseline's load.
     monkeypatch.setattr("bench.spec.deriving.needs_of", lambda _: Needs(9, 0.001, 3000, 16, detects=False))
     assert swept(tmp_path / "slower", "4", *baseline)[0] == {(7, 200)}
