@@ -3,13 +3,27 @@
 from __future__ import annotations
 
 import math
+import re
 from collections.abc import Sequence
 from typing import NamedTuple
 
 from ..faults.daemons import DAEMONS
 from ..faults.load import injected, load_changes
 from ..faults.nemesis import CUT
-from ..faults.spec import AnyFault, ClockError, DrainRestart, LeapSecond, LossyLink, RollingRestart, Suspend, length_of
+from ..faults.spec import (
+    AnyFault,
+    ClockError,
+    Crash,
+    DrainRestart,
+    LeapSecond,
+    LossyLink,
+    Partition,
+    Pause,
+    RollingRestart,
+    Stall,
+    Suspend,
+    length_of,
+)
 from ..network.congestion import longest_back_off
 from ..subject import subject_of
 from ..trial import Trial
@@ -99,11 +113,17 @@ def kept(stored: Derived, needed: Derived, aim: Aim) -> Derived:
 def _is_about_time(cells: Sequence[tuple[Trial, Needs]]) -> bool:
     """Whether a closed loop would mislead: it stops sending during a stall, and keeps a detector busy for nothing.
 
-    A mutant is run to find a violation, for which a closed loop has the most concurrency.
+    A mutant is run to find a violation, for which a closed loop has the most concurrency. A client is made to fail to
+    see what becomes of its lock or transaction, and in an open loop it is idle most of the time.
     """
-    if any(trial.mutant is not None for trial, _ in cells):
+    if any(trial.mutant is not None or (needs.holds and _hits_a_client(trial)) for trial, needs in cells):
         return False
     return any(trial.faults or _is_endless(trial) or loses_at_random(trial) or needs.detects for trial, needs in cells)
+
+
+def _hits_a_client(trial: Trial) -> bool:
+    stopping = (each for each in stated_faults(trial) if isinstance(each, Crash | Pause | Stall | Suspend | Partition))
+    return any(re.fullmatch(r"clients?|c\d+", fault.target) for fault in stopping)
 
 
 def _is_endless(trial: Trial) -> bool:

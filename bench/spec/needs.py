@@ -66,6 +66,7 @@ class Needs(NamedTuple):
         keys: how many it takes to spread the load as a real one is spread.
         detects: whether its job is to detect failures, so that time and not requests makes its result.
         stale: whether its reads may be stale by design. Only a load on few keys shows that.
+        holds: whether a request holds its key, so that others wait if its client fails meanwhile.
     """
 
     failover_s: float
@@ -74,6 +75,7 @@ class Needs(NamedTuple):
     keys: int
     detects: bool
     stale: bool = False
+    holds: bool = False
 
 
 class _Cell(NamedTuple):
@@ -115,6 +117,7 @@ def needs_of(trial: Trial) -> Needs:
         keys=MANY_KEYS if family.partitioned(server, trial.nodes) else Workload().keys,
         stale=_is_stale(cell),
         detects=detects(family),
+        holds=cell.kind.turn_trips > 0,
     )
 
 

@@ -148,3 +148,18 @@ def test_the_default_trial_with_a_crash_is_neither_void_nor_overloaded_nor_too_s
         assert all(reason.startswith("fenced") for reason in result.failures)
     else:
         assert why_not_sustained(result) == ""
+
+
+@pytest.mark.parametrize(
+    ("protocol", "fault", "closed"),
+    [
+        ("setnx", "pause client at 1s for 2s", True),
+        ("commit", "crash c2 at 1s", True),
+        ("setnx", "isolate c1 at 1s for 2s", True),
+        ("setnx", "pause n1 at 1s for 2s", False),
+        ("setnx", "slow-link clients by 1ms at 1s for 2s", False),
+        ("raft", "pause client at 1s for 2s", False),
+    ],
+)
+def test_a_client_that_should_fail_with_a_lock_is_kept_busy(protocol: str, fault: str, closed: bool) -> None:
+    assert (bench.make_trial(protocol, fault=fault).workload.rate is None) == closed
