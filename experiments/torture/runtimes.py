@@ -33,8 +33,6 @@ WARMUP_S, CALM_UNTIL_S, CRASH_AT_S, DOWN_S, AFTER_S = 0.2, 0.9, 1.1, 1.0, 0.3
 """Operations that begin by ``CALM_UNTIL_S`` have time to end before the crash."""
 PARAMS = {"swim": {"probe_interval_s": 0.1, "probe_timeout_s": 0.05}}
 """With its defaults, SWIM takes about six seconds to declare a member dead, so its trials would be void."""
-NODES = {"pbft": 4}
-"""Protocols that need more than three servers to tolerate a crash."""
 LIVENESS_S = 3.0
 """A live failure detector is given all of this time to settle, so the default would triple its trials."""
 LATENCY, OUTAGE = "p50", "outage"
@@ -47,7 +45,6 @@ def trial(protocol: str) -> Trial:
     family = load_family(protocol, None)
     return make_trial(
         protocol,
-        nodes=NODES.get(protocol, 3),
         param=PARAMS.get(protocol, {}),
         latency="7ms",
         rate=100,

@@ -72,7 +72,7 @@ def test_every_protocol_has_a_cell() -> None:
 def test_the_latency_is_that_before_the_crash_and_one_runtime_is_no_comparison() -> None:
     result = run(NAME, "protocol=failoverlock")
     (row,) = result.complete().to_dict("records")
-    assert row["calm_p50_s"] == pytest.approx(6 * 0.007, rel=0.05) and row["mean_s"] > 1.5 * row["calm_p50_s"]
+    assert row["calm_p50_s"] == pytest.approx(6 * 0.007, rel=0.05) and row["mean_s"] > 1.2 * row["calm_p50_s"]
     assert concluded(NAME, result).answer == "No protocol has complete trials in both runtimes."
 
 

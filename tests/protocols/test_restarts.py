@@ -16,7 +16,7 @@ from tests.effort import amount
 from tests.protocols.restarts import echoed, restarting
 
 SAMPLE = {("raft", ""), ("twolocks", ""), ("kubelease", ""), ("commit", "bank"), ("etcdlock", "coordination")}
-RESTARTED = {("raftcommit", "numbers-reused"): 2, ("setnx", "numbers-reused"): 1}
+RESTARTED = {("raftcommit", "numbers-reused"): 2, ("setnx", "numbers-reused"): 4}
 """Mistakes that only restarts of clients show, and a seed for each."""
 
 

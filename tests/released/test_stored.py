@@ -5,7 +5,6 @@ from __future__ import annotations
 import gzip
 import json
 import re
-import re
 import shlex
 import shutil
 from collections.abc import Callable, Iterator

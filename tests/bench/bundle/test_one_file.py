@@ -83,7 +83,7 @@ HEARTBEAT = 'ctx.set_timer("heartbeat"'
         ("self.config.heartbeat_s * SECOND", "0.05", HEARTBEAT, "takes nanoseconds"),
         (*FLOAT, "float(self.term)", "Expected `int`, got `float`.*term"),
         ('"voted_for": str', '"voted_for": int', 'persist("voted_for"', "Expected `int`, got `str`"),
-        ("entries = tuple(self.log", "entries = list(self.log", "ctx.send(peer, Append(", "on Ray, .* would become"),
+        ("entries, self.commit))", "list(entries), self.commit))", "ctx.send(peer, Append(", "on Ray, .* would become"),
         (*UNION, "class Appended", "cannot be decoded on Ray"),
     ],
 )

@@ -55,5 +55,5 @@ def test_a_percentage_is_the_same_trial_as_its_share(bench):
 def test_a_chain_that_the_servers_cut_short_says_so(bench):
     load = ("--runtime", "sim", "--jobs", 1, "--seeds", 5, "--duration", 0.3, "--latency", "5ms")
     short, whole = (" ".join(bench("sweep", "chain", "length=3,4", "--nodes", n, *load).output.split()) for n in (3, 4))
-    assert "gave identical trials" in short and "Raise --nodes" in short and "does not matter" not in short
-    assert "identical" not in whole and "Raise --nodes" not in whole and "The others are spares" in whole
+    assert "gave identical trials" in short and "servers, here 3" in short and "does not matter" not in short
+    assert "identical" not in whole and "servers, here" not in whole and "The others are spares" in whole

@@ -109,7 +109,8 @@ def test_neither_overload_nor_a_stalled_closed_loop_meets_a_bound() -> None:
     swamped = bench.run_trial("ring", nodes=1, param=param, **(LOAD | {"duration": 3})).result
     assert figure_of(swamped, "read_p50_s") < 10
     assert not meets("read_p50 <= 10s", swamped)
-    stalled = levels("ONE", "ALL", rate=None, arrival=None, duration=2, fault="pause servers at 1s for 400ms")
+    closed = {"rate": None, "arrival": None, "clients": 8}
+    stalled = levels("ONE", "ALL", duration=2, fault="pause servers at 1s for 400ms", **closed)
     assert figure_of(stalled, "read_p50_s") < 0.1
     assert not meets("read_p50 <= 100ms", stalled)
     assert meets("read_p50 <= 1s", stalled)

@@ -50,7 +50,7 @@ def test_a_term_that_is_announced_again_is_no_election() -> None:
 
 def test_what_was_not_measured_is_absent() -> None:
     assert simulate("abd", duration=1).metrics == {}
-    closed = simulate("abd", "crash n1 at 100ms", duration=0.3, rate=None, latency="10ms")
+    closed = simulate("abd", "crash n1 at 100ms", duration=0.3, rate=None, clients=8, latency="10ms")
     assert closed.metrics == {"outage_until_fault_end": 0}
 
 
@@ -119,8 +119,8 @@ def test_a_longer_election_timeout_trades_needless_elections_for_outage() -> Non
 
 
 def test_more_vnodes_spread_the_load_and_a_join() -> None:
-    param = {"replicas": 1, "spares": 1, "work_s": 0.01}
-    load = {"nodes": 5, "keys": 1000, "rate": None, "duration": 2, "latency": "1ms"}
+    param = {"replicas": 1, "spares": 1, "work_s": 0.01, "token_seed": 0}
+    load = {"nodes": 5, "keys": 1000, "rate": None, "clients": 8, "duration": 2, "latency": "1ms"}
     few, many = (simulate("ring", "add n5 at 1s", param=param | {"vnodes": each}, **load) for each in (1, 64))
     assert few.metrics["busiest_node_share"] > 1.5 * many.metrics["busiest_node_share"]
     assert 1.5 * few.throughput_ops_s < many.throughput_ops_s

@@ -8,6 +8,7 @@ import pytest
 from bench.faults import spec
 from bench.faults.notation import format_fault, parse_fault
 from bench.faults.spec import FaultRecord, Nemesis
+from bench.history import History
 from bench.hunt.shrink.explicit import explicit, explicit_faults
 from bench.run import run_trial
 from bench.trial import Trial
@@ -27,16 +28,22 @@ def test_an_explicit_trial_does_what_the_nemesis_did(seed: int) -> None:
     kinds = ("crash", "partition", "pause", "power-loss", "lose-disk", "stall", "drain", "clock-jump")
     nemesis = Nemesis(kinds=kinds, interval=60 * MS, length=100 * MS)
     trial = torture("raft", seed, duration=1500 * MS, nemesis=nemesis, extremes=())
-    result, record = run_trial(trial)
+    record = run_trial(trial)[1]
     faults, both = explicit(trial, record)
     assert faults.nemesis is None
     assert len(faults.faults) > 10
     for candidate in (faults, both):
-        again, other = run_trial(candidate)
+        other = run_trial(candidate)[1]
         assert [each for each in other.leaders if each[0] < trial.duration] == [
             each for each in record.leaders if each[0] < trial.duration
         ]
-        assert again.operations == result.operations
+        assert ended_in_load(other.history, trial) == ended_in_load(record.history, trial)
+
+
+def ended_in_load(history: History, trial: Trial) -> list[tuple[int, int]]:
+    """When operations ended, and how. The repair after the load is drawn anew, so later ones may differ."""
+    ended = zip(history.completed.tolist(), history.outcome.tolist(), strict=True)
+    return [(at, outcome) for at, outcome in ended if at < trial.duration]
 
 
 def test_words_become_names() -> None:

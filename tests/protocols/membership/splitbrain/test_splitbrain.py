@@ -92,7 +92,7 @@ def run(params: dict[str, Any], *faults: Any, nodes: int = 5) -> Result:
     return run_trial(trial)[0]
 
 
-ALONE = Partition(at=2 * SECOND, shape="isolate", target="leader", length=2 * SECOND)
+ALONE = Partition(at=2 * SECOND, shape="isolate", target="leader", length=2 * SECOND, clients="random")
 
 
 def test_a_lease_leaves_one_of_two_halves() -> None:
