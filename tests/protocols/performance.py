@@ -69,7 +69,7 @@ def _metrics(result: Result) -> Row:
 
 def measure(protocol: str, condition: str) -> Row:
     """The median of each column over the seeds."""
-    calm = {"nodes": nodes(protocol), "latency": "1ms", "rate": 150, "duration": 2, "invariants": False}
+    calm = {"nodes": nodes(protocol), "latency": "1ms", "keys": 16, "rate": 150, "duration": 2, "invariants": False}
     options = {name: value for name, value in (calm | conditions(protocol)[condition]).items() if value is not None}
     trials = [_metrics(bench.run_trial(protocol, seed=seed, **options).result) for seed in SEEDS]
     return tuple(float(f"{median(column):.3g}") for column in zip(*trials, strict=True))
