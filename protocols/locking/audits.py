@@ -20,6 +20,11 @@ def resource_on_disk(ctx: Context, node: Guarded) -> dict[str, Any]:
     return expected if node.table.evicted == NONE else expected | {"evicted": node.table.evicted}
 
 
+def resource_is_persisted() -> Audit:
+    """The resource has the same values, fences and sessions in memory and on disk, so that they outlast a restart."""
+    return persisted(resource_on_disk)._replace(name="resource_is_persisted")
+
+
 class AppliedOnce:
     """The resource applies the changes of a session in order and once each, also after it has evicted the session."""
 
@@ -137,7 +142,7 @@ DRIFT_MARGIN = Audit("drift_margin", _leaves_margin, clients=True)
 def audits(needs: Callable[[str], Iterable[str]] = lambda lock: (lock,)) -> list[Audit]:
     """A fresh set for one run. ``needs`` gives the locks that a write of a resource requires."""
     of_resource = [
-        persisted(resource_on_disk)._replace(name="resource_is_persisted"),
+        resource_is_persisted(),
         bounded(lambda node: {"sessions": (max(len(node.done), len(node.table.kept)), 2 * node.table.bound)}),
         # A crash may take back what nobody was told yet, so each incarnation gets new checks.
         each_incarnation("applied_once", AppliedOnce),
