@@ -63,15 +63,6 @@ EDITS = {
         " and len(self.ids) == self.config.batch",
         "",
     ),
-    "raft-commits an entry of an earlier term that every server has": (
-        "consensus.raft.replication:Replication._advance",
-        "index = agreed(",
-        """if not self.term_committed and self.log.changed_at <= self.commit:
-            everywhere = min(self.matches.get(each, 0) for each in ctx.bootstrap)
-            if everywhere > self.commit and self.log.term(everywhere) < self.term:
-                self._learn_commit(ctx, everywhere)
-        index = agreed(""",
-    ),
     "abd-counts the servers that already have the value": (
         "replication.abd.client:Client._enter",
         "phase.heard = {}",
@@ -165,6 +156,16 @@ RARE_EDITS = {
             self._save(ctx)""",
         2,
     ),
+    "raft-commits an entry of an earlier term that every server has": (
+        "consensus.raft.replication:Replication._advance",
+        "index = agreed(",
+        """if not self.term_committed and self.log.changed_at <= self.commit:
+            everywhere = min(self.matches.get(each, 0) for each in ctx.bootstrap)
+            if everywhere > self.commit and self.log.term(everywhere) < self.term:
+                self._learn_commit(ctx, everywhere)
+        index = agreed(""",
+        32,
+    ),
     "chain-learns of commits from an earlier epoch": (
         "replication.chain.propagation:Propagation.acknowledged",
         "if message.epoch != self.chain.epoch",
@@ -184,7 +185,7 @@ RARE_EDITS = {
         "replication.ring.replica:Replica.query",
         "self.layout.epoch != message.epoch",
         'not 0 <= self.layout.epoch - message.epoch <= (self.layout.phase == "streaming")',
-        1,
+        3,
     ),
     "primary-votes at once for the holder of its lease": (
         "replication.primary.cluster.election:Election.nominated",
@@ -192,7 +193,7 @@ RARE_EDITS = {
         """if source == self.server.ballot.primary and message.epoch > self.server.ballot.promised:
             self.free_at = ctx.monotonic()
         if message.epoch >""",
-        9,
+        8,
     ),
     "multileader-breaks ties by the timestamp": (
         "replication.multileader.resolution:ranked",

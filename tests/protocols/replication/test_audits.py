@@ -57,7 +57,7 @@ CASES = [
     Case("multileader", "tables_are_bounded", f"{LEADER}.start", "self.config.max_sessions", "1000",
          {"max_sessions": 1}),
     Case("multileader", "one_leader_is_asked", "replication.multileader.client.Client.request",
-         "(self._leader(request),)", "self.servers[::-1]", faults=PAUSE),
+         "(self._leader(request),)", "self.servers[::-1]", {"retry_s": 0.1}, PAUSE),
     Case("primary", "tables_are_bounded", f"{CLUSTER}.primary.Primary.write", "self._has_room()", "True",
          {"max_pending": 1, "ship_delay_s": 0.02}),
     Case("primary", "progress_is_real", f"{CLUSTER}.replica.Replica._release", "min(last, self.commit)", "last",

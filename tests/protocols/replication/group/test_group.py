@@ -104,7 +104,8 @@ def test_about_half_of_the_updates_of_one_row_abort_at_three_members() -> None:
 @pytest.mark.long
 def test_a_cut_off_primary_serves_stale_reads_and_lets_writes_hang() -> None:
     options: dict[str, Any] = {"keys": 1, "clients": 8, "rate": 40, "duration": 4}
-    result, record = run({"operation_timeout_s": 1}, fault="partition isolate leader at 0.5s for 4s", **options)
+    fault = "partition isolate leader at 0.5s for 4s clients random"  # some clients reach only the former primary
+    result, record = run({"operation_timeout_s": 1}, fault=fault, **options)
     outcomes = record.history.outcome[record.history.function == WRITE]
     assert result.harm["stale_reads"].count > 10 and result.harm["lost_writes"].count == 0
     assert (outcomes == INFO).sum() > 5

@@ -76,7 +76,10 @@ SCHEDULES = {
             "workload": Workload(clients=12, keys=24, script=tuple(map(parse_call, EARLY + LATE))),
         },
     ),
-    "no-progress-barrier": (("cut n1-n5,n2-n5,n3-n5 at 0s for 1.4s", "add n6 at 0.1s"), LOSSY | {"params": ALONE}),
+    "no-progress-barrier": (
+        ("cut n1-n5,n2-n5,n3-n5 at 0s for 1.4s", "add n6 at 0.1s"),
+        LOSSY | {"params": ALONE | {"token_seed": 0}},  # the ring for which this schedule is made
+    ),
 }
 
 
