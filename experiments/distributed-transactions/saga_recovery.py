@@ -38,12 +38,15 @@ def trial(recovery: str, outage: str) -> Trial:
         for number in range(1, int(RATE * CRASH_S))
     )  # fmt: skip
     until = {"n5": BACK_S} | ({"n4": BACK_S + LATER_S} if outage == OUTAGES[1] else {})
+    end_s = BACK_S + LATER_S + 3
+    # A client that gave up would not see how its order ended, which would then count as lost to the recovery.
+    patient = {"patience_s": 0.0, "cancel_s": 0.0, "operation_timeout_s": end_s}
     return Trial(
         protocol="saga",
         nodes=5,
-        duration=nanoseconds(BACK_S + LATER_S + 3),
+        duration=nanoseconds(end_s),
         network=Network(latency=Constant(nanoseconds(0.001))),
-        params={"recovery": recovery, "work_s": 0.1, "retry_s": 0.2, "patience_s": 0.0, "cancel_s": 0.0},
+        params={"recovery": recovery, "work_s": 0.1, "retry_s": 0.2, **patient},
         workload=Workload(clients=1, kind="transactions", keys=len(script) + 1, script=script),
         faults=tuple(
             Crash(at=nanoseconds(CRASH_S), target=node, down=nanoseconds(back_s - CRASH_S))

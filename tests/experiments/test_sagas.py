@@ -60,3 +60,11 @@ def test_a_longer_reservation_loses_fewer_buyers_and_keeps_more_idle() -> None:
         assert df.loc[expiry, "too_late"] == pytest.approx(script.predicted_lost(20, expiry), abs=0.05)
         assert df.loc[expiry, "idle"] == pytest.approx(script.predicted_idle(10, 0.3, expiry), rel=0.15)
     small.concluded(name, result)
+
+
+@pytest.mark.long
+def test_forward_recovery_completes_every_order_although_a_service_is_back_seconds_later() -> None:
+    name = f"{FOLDER}/saga_recovery"
+    script, df = small.script(name), small.run(name, "recovery=forward").complete().set_index("outage")
+    assert list(df["sent"]) == [1, 1]
+    assert script.LATER_S < df.loc[script.OUTAGES[1], "ended_max_s"] < script.LATER_S + 2
