@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from pathlib import Path
+from random import Random
 from typing import Any
 
 import numpy as np
@@ -17,6 +18,8 @@ from bench.advisor.questions.subjects import election_steps, elections
 from bench.advisor.questions.subjects.election_search import Search
 from bench.advisor.questions.subjects.failover import Tried
 from bench.errors import UsageError
+from bench.network.latency import Empirical, Trace, sampler
+from bench.network.spec import Regions
 from bench.run import run_trial
 from bench.stats.rare import MONTH_S
 from bench.theory.elections import Timers, deposed, detection, failover
@@ -225,10 +228,21 @@ def test_the_network_alone_causes_as_many_elections_as_computed(network: str) ->
     timers, seconds = timeouts.etcd(1000, 100).timers, 4000
     found = SCRIPT.search_of(read(SCRIPT.Situation, [("network", network)])[0])
     trial = elections.trial("raft", 3, network, 0.001, timers.heartbeat_s, timers.low_s, timers.high_s, 0.0)
-    _, record = run_trial(replace(trial, faults=(), duration=nanoseconds(seconds), invariants=False, seed=1))
-    # A follower that times out again within the same silence counts once.
-    timed_out = (times(record, "suspected", node) for node in ("n1", "n2", "n3"))
-    seen = sum(int((np.diff(each, prepend=-np.inf) > timers.high_s).sum()) for each in timed_out)
+    trial = replace(trial, faults=(), duration=nanoseconds(seconds), invariants=False, seed=1)
+
+    def seen(regions: Regions | None) -> int:
+        _, record = run_trial(replace(trial, network=replace(trial.network, regions=regions)))
+        # A follower that times out again within the same silence counts once.
+        timed_out = (times(record, "suspected", node) for node in ("n1", "n2", "n3"))
+        return sum(int((np.diff(each, prepend=-np.inf) > timers.high_s).sum()) for each in timed_out)
+
+    # The formula gives each heartbeat its own delay. Where links keep the order, only a trace per link does that.
+    beats = tuple(range(0, trial.duration, nanoseconds(timers.heartbeat_s)))
+    draw = sampler(trial.network.latency, Random(1))
+    trace, places = Trace(beats, trial.duration), (0, 1, 2)
+    logs = tuple(tuple(Empirical(tuple(draw() for _ in beats), trace=trace) for _ in places) for _ in places)
+    independent = Regions(names=("a", "b", "c"), rtt=((0, 0, 0),) * 3, place=places, measured=logs)
     computed = round(found.stalls.by_cause(timers)[NETWORK] * seconds / MONTH_S)
     # It is an upper estimate: heartbeats that queue behind a late one cannot cause another timeout.
-    assert 0.65 * computed <= seen <= 1.15 * computed
+    assert 0.65 * computed <= seen(independent) <= 1.15 * computed
+    assert seen(None) <= computed, "delays that change gradually leave fewer silences"
