@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from ...network.round_trips import percentiles
-from ...network.stretches import logs_of
+from ...network.stretches import Log, logs_of
 from ...trial import Trial
 from ...units import plural
 from ..tables.model import seconds_text
@@ -16,13 +16,19 @@ def replayed_part(trials: Sequence[Trial]) -> list[str]:
     first, said = trials[0], []
     for log in logs_of(first.network, first.duration - first.warmup):
         starts = sorted({log.start_in(each.seed, each.warmup) for each in trials})
-        worst = "its worst stretch" if log.outage is None else "its longest outage"
         own = [seconds_text(each / 1e9) for each in log.round_trips(starts)]
         whole = [seconds_text(2 * each / 1e9) for each in percentiles(log.samples)]
         said.append(
             f"The load replayed {plural(len(starts), 'part')} of {log.window / 1e9:,g} s out of the log's "
-            f"{log.trace.length / 1e9:,.0f} s, {'with' if any(map(log.has_worst, starts)) else 'without'} {worst}. "
+            f"{log.trace.length / 1e9:,.0f} s, {'with' if any(map(log.has_worst, starts)) else 'without'} {_worst(log)}. "
             f"The median round trip is {own[0]} there and {whole[0]} in the whole log. "
             f"The p99 is {own[1]} against {whole[1]}."
         )
     return said
+
+
+def _worst(log: Log) -> str:
+    if log.outage is None:
+        return "its worst stretch"
+    begin, end = log.outage
+    return f"its worst stretch, an outage of {round((end - begin) / 1e9, 1):,g} s at {begin / 1e9:,g} s"

@@ -134,6 +134,7 @@ def test_a_log_of_changes_has_outages_and_no_loss(tmp_path: Path, header: str, u
     trace = bench.make_trial("raft", latency=path, duration=40).network.latency.trace  # type: ignore[union-attr]
     assert trace is not None
     assert start_of(trace, 1) == (980 - 40 // 4) * S
+    assert "15 s at 980 s" in replayed_part([bench.make_trial("raft", latency=path, duration=40)])[0]
 
 
 def test_regular_pings_of_which_every_second_is_lost_stay_a_loss(tmp_path: Path) -> None:
