@@ -16,11 +16,12 @@ def replayed_part(trials: Sequence[Trial]) -> list[str]:
     first, said = trials[0], []
     for log in logs_of(first.network, first.duration - first.warmup):
         starts = sorted({log.start_in(each.seed, each.warmup) for each in trials})
+        included = "with" if any(map(log.has_worst, starts)) else "without"
         own = [seconds_text(each / 1e9) for each in log.round_trips(starts)]
         whole = [seconds_text(2 * each / 1e9) for each in percentiles(log.samples)]
         said.append(
             f"The load replayed {plural(len(starts), 'part')} of {log.window / 1e9:,g} s out of the log's "
-            f"{log.trace.length / 1e9:,.0f} s, {'with' if any(map(log.has_worst, starts)) else 'without'} {_worst(log)}. "
+            f"{log.trace.length / 1e9:,.0f} s, {included} {_worst(log)}. "
             f"The median round trip is {own[0]} there and {whole[0]} in the whole log. "
             f"The p99 is {own[1]} against {whole[1]}."
         )
@@ -31,4 +32,4 @@ def _worst(log: Log) -> str:
     if log.outage is None:
         return "its worst stretch"
     begin, end = log.outage
-    return f"its worst stretch, an outage of {round((end - begin) / 1e9, 1):,g} s at {begin / 1e9:,g} s"
+    return f"its worst stretch, an outage of {(end - begin) / 1e9:,.4g} s at {begin / 1e9:,.0f} s"
