@@ -245,12 +245,10 @@ def page(
         again: returns the command that repeats a trial. The report shows it beside violations.
         explanation: where the time of its requests went.
     """
-    figures = all_figures(result, kept)
     top = kept.opening(result)
     summary = summarize(result)
     disturbed = sum(count_disturbed(group, summary.measures) for group in summary.groups if group.runtime == "ray")
-    measured = draw(first_panels(result), "benchmark")
-    plot = deciding(figures) if top.table or kept.figures or not measured else None
+    first_plots, figures = _placed_plots(result, kept, top)
     trial = single_trial.only(result)
     ran = model.ran(row.result for row in result.rows) or not result.rows
     broken, broken_total = violations.shown(result, write=write, again=again)
@@ -262,15 +260,14 @@ def page(
         headline=harm.headline(trial) if trial is not None else None,
         opening=top,
         commands=COMMANDS,
-        measured=measured,
         one_host=all(len(hosts_of(row.result)) < 2 for row in result.rows),
         explained=None if explanation is None else _explained(explanation),
         harmful=result.harmful,
         harm=harm.total_table(result),
         details=tuple(kept.details),
         badges=model.totals(result) + [(f"▲ {disturbed:,} disturbed", "amber")] * bool(disturbed),
-        plot=plot,
-        figures=[each for each in figures if each is not plot],
+        first_plots=first_plots,
+        figures=figures,
         stages=stage_table(trial) if trial is not None and trial.stages else None,
         keys=single_trial.key_figures(trial) if trial is not None and trial.error is None else None,
         recovered=single_trial.recovery_table(trial) if trial is not None else None,
@@ -305,6 +302,16 @@ def page(
     )
     long_parts = LongParts(result, top, broken)
     return fitted(lambda room: str(render_with(**long_parts.within(room))))
+
+
+def _placed_plots(result: SweepResult, kept: Kept, top: Opening) -> tuple[list[Drawn], list[Drawn]]:
+    """The plots of the first screen, and the folded ones. A script's own plots come before all others."""
+    figures, own = all_figures(result, kept), len(kept.figures)
+    measured = draw(first_panels(result), "benchmark")
+    ordered = [*figures[:own], *measured, *figures[own:]]
+    room = len(measured) + bool(top.table or own or not measured) if top.scores else 1
+    first = [each for each in ordered if each.svg][:room]
+    return first, [each for each in ordered if each not in first]
 
 
 def _explained(found: Explanation) -> dict[str, Any]:

@@ -14,6 +14,7 @@ from pathlib import Path
 from typing import Literal
 
 from ...literal import printable
+from ...results.answer import ANSWER
 from ...sweep.preparing import default_folder
 from .answering import Event, Order
 from .bounds import Bounds
@@ -33,7 +34,7 @@ class Job:
     """One run of a form.
 
     Attributes:
-        id: the part of its address that nobody can guess.
+        id: the end of its address: its ``name``, and a part that nobody can guess.
         name: of the folder that its answer gets among the runs.
         submission: what it runs.
         sent: what the form held, to fill it in again.
@@ -76,6 +77,11 @@ class Jobs:
         """None if there is none, or it has been forgotten."""
         return self._jobs.get(id)
 
+    def stored(self, id: str) -> str | None:
+        """The folder with the answer of a job, even of one that an earlier server ran; None if there is none."""
+        name = id.rpartition("-")[0]
+        return name if name and (self._root / name / ANSWER).is_file() else None
+
     def running(self) -> list[Job]:
         """The oldest first."""
         with self._lock:
@@ -95,7 +101,7 @@ class Jobs:
             base, taken = default_folder(submission.question).name, {each.name for each in self._jobs.values()}
             names = (base + f"-{number}" * (number > 1) for number in itertools.count(1))
             name = next(each for each in names if each not in taken and not (self._root / each).exists())
-            job = Job(secrets.token_hex(8), name, submission, sent)
+            job = Job(f"{name}-{secrets.token_hex(8)}", name, submission, sent)
             ended = [each for each in self._jobs.values() if each.state != "running"]
             for old in ended[: max(0, len(self._jobs) + 1 - self._bounds.remembered)]:
                 del self._jobs[old.id]

@@ -8,7 +8,7 @@
 ``/ask/NAME/files``      POST   the values that such files give to the form
 ``/ask/NAME``            GET    the form; ``?INPUT=VALUE`` fills it in, and starts nothing
 ``/ask/NAME``            POST   starts a job with the inputs in a :class:`.submission.Sent`
-``/ask/NAME/ID``         GET    the form of that job
+``/ask/NAME/ID``         GET    the form of that job; after a restart, its stored answer
 ``/ask/NAME/ID/status``  GET    its progress or its end
 ``/ask/NAME/ID/stop``    POST   ends it
 ======================== ====== =============================================================
@@ -23,13 +23,13 @@ import ipaddress
 import threading
 from http import HTTPStatus
 from typing import Any, TypeVar
-from urllib.parse import parse_qsl, urlsplit
+from urllib.parse import parse_qsl, quote, urlsplit
 
 import msgspec
 
 from ...errors import UsageError
 from ...limits import MIB
-from ...report.pages.serving import HTML, Handler, Refused, Server, Site
+from ...report.pages.serving import HTML, Handler, Moved, Refused, Server, Site
 from ..questions import catalog
 from ..questions.question import Question
 from . import pages
@@ -82,6 +82,8 @@ class AskingHandler(Handler):
             case ["ask", name] if name in server.names:
                 self._page(pages.form(_question(name), Sent(query), server.bounds))
             case ["ask", name, id] if name in server.names:
+                if server.jobs.get(id) is None and (stored := server.jobs.stored(id)):
+                    raise Moved(f"/{quote(stored, safe='')}/")
                 job = self._job(name, id)
                 self._page(pages.form(_question(name), job.sent, server.bounds, job))
             case ["ask", name, id, "status"] if name in server.names:

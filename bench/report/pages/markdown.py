@@ -172,10 +172,6 @@ def _figures(result: SweepResult, kept: Kept, folder: Path) -> list[tuple[str, s
 
     folder.mkdir(parents=True, exist_ok=True)
     made = []
-    for number, panel in enumerate(first_panels(result)):
-        target = folder / f"benchmark-{number}.png"
-        if draw_png(panel, target):
-            made.append((panel.title, panel.caption, f"{FOLDER}/{target.name}"))
     for number, (title, caption, svg) in enumerate(kept.figures):
         source, target = result.folder / OWN.format(number), folder / f"own-{number}.png"
         if not source.is_file():  # of a sweep that ended before they were kept
@@ -186,6 +182,10 @@ def _figures(result: SweepResult, kept: Kept, folder: Path) -> list[tuple[str, s
         elif source.resolve() != target.resolve():
             write_file(target, source.read_bytes())
         made.append((title, caption, f"{FOLDER}/{target.name}"))
+    for number, panel in enumerate(first_panels(result)):
+        target = folder / f"benchmark-{number}.png"
+        if draw_png(panel, target):
+            made.append((panel.title, panel.caption, f"{FOLDER}/{target.name}"))
     drawn = traced(result) + over_time(result) + in_doubt(result) + general_panels(result, curves=not kept.figures)
     for number, panel in enumerate(drawn):
         target = folder / f"general-{number}.png"

@@ -6,7 +6,7 @@ import sys
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from ..trials.cells import MOST_PAGES
+from ..trials.cells import MOST_PAGES, SMALL_SWEEP
 
 MOST_BYTES = 2_000_000
 ALL = sys.maxsize
@@ -32,7 +32,7 @@ class Room:
 
 
 ROOMS = (
-    Room(ALL, ALL, ALL, MOST_PAGES, ALL),
+    Room(ALL, ALL, ALL, SMALL_SWEEP, ALL),
     Room(300_000, 1_000, 10_000, MOST_PAGES, ALL),
     Room(300_000, 400, 10_000, MOST_PAGES, 5),
     Room(300_000, 400, 4_000, MOST_PAGES, 5),

@@ -35,6 +35,7 @@ from urllib.parse import quote, unquote_to_bytes
 from ... import private
 from ...errors import UsageError
 from ...results.answer import ANSWER
+from ...results.keys import row_with
 from ...results.single_runs import is_run
 from ..render import HOME
 from . import answer, index, violations
@@ -42,6 +43,7 @@ from . import answer, index, violations
 LOOPBACK = "127.0.0.1"
 TOKEN_FILE = "serve-token"
 TOKEN_IN_QUERY = re.compile(r"(?<=[?&])token=([^&#]*)&?")
+TRIAL_PAGE = re.compile(r"trial-(\w+)\.html")
 TYPES = {
     ".json": "application/json",
     ".parquet": "application/vnd.apache.parquet",
@@ -226,6 +228,28 @@ class Site:
             raise Refused(HTTPStatus.NOT_FOUND, f"The run cannot be shown: {why}.") from None
         return kept[1].replace(HOME.encode(), f'<a href="{self.home}">all runs</a> · '.encode(), 1)
 
+    def trial(self, name: str, key: str) -> bytes:
+        """The page of a sweep's trial, as ``bench report --trial`` writes it.
+
+        Raises:
+            Refused: there is no such sweep or trial.
+        """
+        from ..trials import alone
+
+        folder = self.root / name
+        if folder.is_symlink() or not (folder / index.SWEEP).is_file():
+            raise not_found()
+        try:
+            state_of(folder)  # which refuses links
+            with self._one_at_a_time:
+                result = self._load(folder)
+                row = row_with(key, result.whole.rows, result.folder_of)
+                html = alone.page(result, row, alone.replay_installed, self._again)
+        except UsageError as error:
+            why = index.without_root(str(error), self.root)
+            raise Refused(HTTPStatus.NOT_FOUND, f"The trial cannot be shown: {why}.") from None
+        return html.replace(HOME, f'<a href="{self.home}">all runs</a> · <a href="./">the report</a> · ', 1).encode()
+
     @staticmethod
     def _written(folder: Path, state: tuple[tuple[str, int, int], ...]) -> bytes | None:
         file = folder / "report.html"
@@ -289,7 +313,7 @@ class Handler(BaseHTTPRequestHandler):
             self._check_origin()
             self._check_token()
             respond(*parts_of(self.path))
-        except _Moved as moved:
+        except Moved as moved:
             self._send(HTTPStatus.MOVED_PERMANENTLY, HTML, b"", {"Location": moved.to})
         except Refused as refused:
             self._send(refused.status, TEXT, f"{refused}\n".encode())
@@ -340,10 +364,12 @@ class Handler(BaseHTTPRequestHandler):
             return HTML, self.site.index()
         if len(names) == 1 and not folder:
             if (self.site.root / names[0]).is_dir():
-                raise _Moved(f"/{quote(names[0], safe='')}/")
+                raise Moved(f"/{quote(names[0], safe='')}/")
             raise not_found()
         if len(names) == 1 or names[1:] == ["report.html"]:
             return HTML, self.site.report(names[0])
+        if len(names) == 2 and not folder and (trial := TRIAL_PAGE.fullmatch(names[1])):
+            return HTML, self.site.trial(names[0], trial[1])
         kind = TYPES.get(os.path.splitext(names[-1])[1])
         if folder or kind is None:
             raise not_found()
@@ -366,7 +392,9 @@ class Handler(BaseHTTPRequestHandler):
         """Nothing: the reader is at the same machine."""
 
 
-class _Moved(Exception):
+class Moved(Exception):
+    """A request that is sent on to another address of this server."""
+
     def __init__(self, to: str) -> None:
         super().__init__(to)
         self.to = to

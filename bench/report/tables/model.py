@@ -409,8 +409,14 @@ def check_matrix(result: SweepResult) -> Table | None:
 
 
 def totals(result: SweepResult) -> list[tuple[str, str]]:
-    """(text, look) of the badges under the answer."""
-    return totals_of([row.result for row in result.judged.rows])
+    """(text, look) of the badges under the answer.
+
+    Under a comparison none is green: that would seem to confirm its answer, even if the trials showed no difference.
+    """
+    badges = totals_of([row.result for row in result.judged.rows])
+    if len(result.judged.description.points) < 2:
+        return badges
+    return [(text.removeprefix("✓ "), "") if look == "valid" else (text, look) for text, look in badges]
 
 
 def ran(rows: Iterable[Result]) -> bool:
@@ -429,7 +435,8 @@ def totals_of(rows: Sequence[Result]) -> list[tuple[str, str]]:
     if rows and not judged(rows):
         return [(plural(len(rows), "value"), ""), *[(f"{failed:,} failed", "invalid")] * bool(failed)]
     simulated = sum(found.runtime == "sim" for found in rows)
-    void = sum(found.trial == "void" for found in rows) - failed
+    # A violation may end a trial before it has enough operations. The violation is then its result.
+    void = sum(found.trial == "void" and found.verdict != "invalid" for found in rows) - failed
     invalid = sum(found.verdict == "invalid" for found in rows)
     unknown = sum(found.verdict == "unknown" for found in rows) - failed
     counts = [(simulated, "simulated"), (len(rows) - simulated, "live")]

@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 import functools
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
 from ...literal import printable
+from ...results.answer import sentences
+from ...results.table import Cell, Table
 
 
 @functools.cache
@@ -14,7 +17,7 @@ def environment() -> Any:
     """The templates. Every value is escaped for HTML, and its control characters are shown as escapes."""
     import jinja2
 
-    return jinja2.Environment(
+    templates = jinja2.Environment(
         loader=jinja2.FileSystemLoader(Path(__file__).parent),
         autoescape=True,
         finalize=_shown,
@@ -22,6 +25,27 @@ def environment() -> Any:
         lstrip_blocks=True,
         undefined=jinja2.StrictUndefined,
     )
+    templates.filters["paragraphs"] = paragraphs
+    templates.tests["endorsing"] = endorsing
+    return templates
+
+
+def endorsing(table: Table, row: Sequence[Cell]) -> bool:
+    """Whether a marked row may be green: it is recommended outright, and shows no harm or other bad outcome."""
+    looks = {look for cell in row for look in cell.look.split()}
+    return table.mark == Table.mark and looks.isdisjoint(("amber", "warn", "invalid"))
+
+
+def paragraphs(answer: str) -> list[str]:
+    """The lines of an answer, with its first sentence as a line of its own.
+
+    >>> paragraphs("Choose 1.5 s. It is faster. It is as safe.\\nNo fault was tried.")
+    ['Choose 1.5 s.', 'It is faster. It is as safe.', 'No fault was tried.']
+    """
+    if not answer.strip():
+        return []
+    first = sentences(answer)[0]
+    return [first, *filter(None, map(str.strip, answer.strip().removeprefix(first).splitlines()))]
 
 
 def _shown(value: Any) -> Any:

@@ -45,6 +45,15 @@ document.addEventListener("click", (event) => {
   const code = row?.closest(".page").querySelector(".command code");
   if (!code || event.target.closest("a")) return;
   code.textContent = row.dataset.command ?? code.textContent.replace(/\S+$/, row.cells[0].textContent);
-  row.parentElement.querySelector(".recommended")?.classList.remove("recommended");
-  row.classList.add("recommended");
+  row.parentElement.querySelector(".leading")?.classList.remove("leading");
+  row.classList.add("leading");
 });
+
+// bench serve, which puts a link to its list of runs into the page, draws the page of any trial on request.
+if (document.querySelector(".eyebrow a")) {
+  for (const key of document.querySelectorAll(".listing tbody td:first-child:not(:has(a))")) {
+    const { textContent } = key;
+    key.replaceChildren(Object.assign(document.createElement("a"), { href: `trial-${textContent}.html`, textContent }));
+  }
+  for (const hint of document.querySelectorAll(".cell .unserved")) hint.hidden = true;
+}

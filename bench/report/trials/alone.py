@@ -1,4 +1,4 @@
-"""The page of any trial of a sweep as a file of its own, for ``bench report --trial``."""
+"""The page of any trial of a sweep as a file of its own, for ``bench report --trial`` and ``bench serve``."""
 
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ from ...errors import UsageError
 from ...results.histories import same_run
 from ...results.result import SweepResult
 from ...results.store import Row
+from ...subject import subject_of
 from ...trial import Result
 from ...trial.record import RunRecord
 from ..pages import logs, violations
@@ -55,6 +56,19 @@ def page(result: SweepResult, row: Row, replay: Replay, again: violations.Again 
             folder=result.folder_of(row.sitting).name,
         )
     )
+
+
+def replay_installed(row: Row) -> tuple[Result, RunRecord]:
+    """Replay a trial without loading any code that its folder names.
+
+    Raises:
+        UsageError: its protocol is not installed.
+    """
+    from ...run import run_trial
+
+    if not subject_of(row.result.protocol).simulated:
+        raise UsageError(f"the protocol {row.result.protocol} is not installed")
+    return run_trial(row.result.spec)
 
 
 def _replayed(row: Row, replay: Replay) -> tuple[Row, RunRecord | None, str]:

@@ -26,7 +26,8 @@ from ..sentences.numbers import estimate_text
 from ..tables import flagged
 from ..tables.model import cell_anchor, world
 
-MOST_PAGES = 50
+SMALL_SWEEP, MOST_PAGES = 120, 50
+"""Of up to the first number of trials, each has a page in the report. Of more, at most the second number have one."""
 SLOW = 2.0
 """A trial is flagged as slow if it is this many times worse than the median of its cell."""
 FEWEST = 3
@@ -183,7 +184,7 @@ def cells_of(result: SweepResult) -> list[CellTrials]:
 
 
 def with_pages(cells: Sequence[CellTrials], first: Collection[str], most: int) -> list[tuple[CellTrials, Listed]]:
-    """At most so many trials: the flagged ones, and the median of each cell.
+    """All trials if there are at most so many. Otherwise the flagged ones, and the median of each cell.
 
     If these are too many, each kind gets half. The cells take turns, so that one bad cell cannot use up all pages.
 
@@ -192,6 +193,9 @@ def with_pages(cells: Sequence[CellTrials], first: Collection[str], most: int) -
         first: the anchors of the cells that go first, because they are on the first screen.
         most: the number of pages.
     """
+    if sum(len(cell.rows) for cell in cells) <= most:
+        return [(cell, each) for cell in cells for each in cell.trials]
+    most = min(most, MOST_PAGES)
     ordered = sorted(cells, key=lambda cell: cell.anchor not in first)
     turns = zip_longest(*([(cell, each) for each in cell.trials if each.flags] for cell in ordered))
     suspects = sorted(filter(None, chain.from_iterable(turns)), key=lambda pair: _urgency(pair[1]))

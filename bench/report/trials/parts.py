@@ -2,14 +2,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 
 from ...results.result import SweepResult
 from ...results.store import Row
+from ...summary import Group
+from ...summary.cells import conditions_of, point_text, split_by
 from ..pages.room import Room
+from ..tables.model import cell_anchor
 from .cells import CellTrials, Listed, cells_of, with_pages
 from .page import TrialPage, page_of
+
+MOST_BESIDE = 12
+"""Of a setting with more conditions, the table under Results links to each."""
 
 
 @dataclass(frozen=True)
@@ -20,11 +26,13 @@ class Parts:
         lists: each cell with the trials that it lists.
         pages: those of trials, by their anchor.
         page_of: the anchor of each trial with a page, by its key and sitting.
+        beside: by the anchor of a cell, the conditions and the anchor of each cell with the same setting.
     """
 
     lists: list[tuple[CellTrials, list[Listed]]]
     pages: dict[str, TrialPage]
     page_of: dict[tuple[str, int], str]
+    beside: dict[str, list[tuple[str, str]]]
 
 
 class Trials:
@@ -57,4 +65,20 @@ class Trials:
             (cell, [each for at, each in enumerate(cell.trials) if at < most or each.median or each.anchor in pages])
             for cell in cells
         ]
-        return Parts(lists, pages, {(trial.row.key, trial.row.sitting): trial.anchor for _, trial in chosen})
+        anchors = {(trial.row.key, trial.row.sitting): trial.anchor for _, trial in chosen}
+        return Parts(lists, pages, anchors, _beside([cell.group for cell in cells]))
+
+
+def _beside(groups: Sequence[Group]) -> dict[str, list[tuple[str, str]]]:
+    """One row of the first table may stand for a setting under several conditions, and links only to the first."""
+    alike: dict[tuple[str, ...], list[Group]] = {}
+    for group in groups:  # the probes of a search for capacity have an axis that its cells lack
+        alike.setdefault((group.runtime, *group.point), []).append(group)
+    found: dict[str, list[tuple[str, str]]] = {}
+    for (_, *axes), cells in alike.items():
+        conditions = conditions_of(cells)
+        for row in split_by([axis for axis in axes if axis not in conditions], cells):
+            links = [(point_text({axis: each.point[axis] for axis in conditions}), cell_anchor(each)) for each in row]
+            if 1 < len(row) <= MOST_BESIDE:
+                found |= {anchor: links for _, anchor in links}
+    return found

@@ -56,7 +56,7 @@ def test_an_old_conclusion_gets_a_table_and_its_third_sentence_is_folded(tmp_pat
     pages = (page(result, kept).partition("<body>")[2], markdown.text(result, kept, [("deciding", "", "a.png")]))
     for text in pages:
         top, _, folded = text.partition("<details")
-        order = [top.index(part) for part in ("First. Second.", "201 ms", "There was harm in 1 of 2", "deciding")]
+        order = [top.index(part) for part in ("First.", "Second.", "201 ms", "There was harm in 1 of 2", "deciding")]
         assert order == sorted(order)
         assert "Third." in folded and "Third." not in top and 'id="other"' not in top
 

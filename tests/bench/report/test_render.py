@@ -237,7 +237,7 @@ def test_a_single_result_is_a_report_too(tmp_path: Path) -> None:
     words = text(render(file, tmp_path / "report.html").read_text())
     assert "Raft on 3 nodes, simulated, served 101 operations per second, 99 of 100 within 10.0 ms." in words
     assert "Its longest outage lasted 301 ms. 1 simulated trial ✓ no violation found" in words
-    assert "Nothing ran live" in words
+    assert "Floor of the machine" not in words and "What could mislead" not in words
 
 
 def test_a_sweep_of_which_nothing_finished_says_so(tmp_path: Path) -> None:

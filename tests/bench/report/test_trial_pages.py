@@ -171,8 +171,7 @@ def test_each_row_leads_to_its_trials(tmp_path: Path) -> None:
     sweep = stored(tmp_path, [made(nodes, seed) for nodes in (3, 5) for seed in (1, 2, 3)])
     markup = page(sweep, NOTHING, write=False)
     ids = check_links(markup)
-    medians = [f"trial-{row.key[:12]}" for row in sweep.rows if row.result.seed == 2]
-    assert [each for each in ids if each.startswith("trial-")] == medians
+    assert {each for each in ids if each.startswith("trial-")} == {f"trial-{row.key[:12]}" for row in sweep.rows}
     for table in (r'<table class="scores".*?</table>', r'id="table-cells".*?</table>'):
         assert len(set(re.findall(r'href="#cell-\w+', re.findall(table, markup, re.DOTALL)[0]))) == 2
     assert all(row.key[:12] in markup for row in sweep.rows)
