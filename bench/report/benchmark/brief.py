@@ -139,7 +139,7 @@ def _fields(summary: Summary) -> list[_Field]:
     def field(heading: str, cell: Callable[[Group], Cell]) -> _Field:
         return _Field(heading, {group: cell(group) for group in groups})
 
-    found = [field(SERVICE, _service_cell)] if summary.effects.service else []
+    found = [field(SERVICE, service_cell)] if summary.effects.service else []
     found += [_Field(each.title, {group: metric_cell(each, group) for group in groups}, each) for each in relevant]
     if any(each.capacity for each in trials):
         found.append(field("limit", lambda group: Cell(limit_text(group.trials))))
@@ -154,7 +154,7 @@ def _fields(summary: Summary) -> list[_Field]:
     return found
 
 
-def _service_cell(group: Group) -> Cell:
+def service_cell(group: Group) -> Cell:
     """The state, and beneath it what the word leaves open: in how many trials, how much, or for how long."""
     if not (state := service_of(group)):
         return Cell("-", look="faint")
@@ -167,7 +167,10 @@ def _service_cell(group: Group) -> Cell:
         details.append(f"else up to {value_text(measure(LOSS), max(each.value for each in loss.readings))} unserved")
     if state != SERVES and outage and math.isfinite(outage.value) and not outage.at_most:
         details.append(f"outage {estimate_text(measure(LONGEST_OUTAGE), outage)}")
-    return Cell(state, look="amber" * bool(stopped), below=f"({', '.join(details)})" * bool(details))
+    below = f"({', '.join(details)})" * bool(details)
+    if any(each.harmful for each in group.trials):  # a lock with two holders serves, too
+        return Cell(f"{state}, with harm", look="amber harm", below=below)
+    return Cell(state, look="amber" * bool(stopped), below=below)
 
 
 def _by_interest(fields: Sequence[_Field], summary: Summary) -> list[_Field]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 from collections import Counter
-from collections.abc import Collection, Sequence
+from collections.abc import Callable, Collection, Sequence
 from statistics import median
 
 from ...metrics.catalog import LATENCIES, LONGEST_OUTAGE, OUTAGE, UNSERVED
@@ -20,6 +20,7 @@ from ...stats.intervals import LEVEL, interval
 from ...summary import Group, Measure
 from ...summary.cells import split_by
 from ...summary.metrics import stalled
+from ...summary.promises import differing_promises
 from ...trial import Result
 from ...units import listed, plural
 from ..sentences.capacity import NOTE, limit_text
@@ -37,18 +38,27 @@ _MISSING = Cell("not measured", look="faint")
 
 
 def scores_of(
-    groups: Sequence[Group], measures: Sequence[Measure], chosen: Collection[Group] = (), *, whole: bool = False
+    groups: Sequence[Group],
+    measures: Sequence[Measure],
+    chosen: Collection[Group] = (),
+    *,
+    whole: bool = False,
+    service: Callable[[Group], Cell] | None = None,
 ) -> Table:
     """The table of some groups, in which the ``chosen`` ones are marked. A long one is shortened unless ``whole``."""
     every, groups = groups, groups if whole else shown_rows(groups, measures, chosen)
     columns = axis_columns(groups)
     labels = len(columns)
+    columns += [("service", [*map(service, groups)])] if service else []
     for measure in measures:
         heading = "harm: " * measure.harm + measure.title
         columns.append((heading, [metric_cell(measure, group) for group in groups]))
     trials = [each for group in groups for each in group.trials]
     if any(each.capacity for each in trials):
         columns.append(("limit", [Cell(limit_text(group.trials)) for group in groups]))
+    for heading, texts in differing_promises(every).items():
+        promised = dict(zip(every, texts, strict=True))
+        columns.append((heading, [Cell(promised[group]) for group in groups]))
     if is_harmless(trials, measures):
         columns.append(("harm", [harmless_cell(group) for group in groups]))
     if model.judged(trials) or any(each.error for each in trials):
@@ -137,7 +147,7 @@ def metric_cell(measure: Measure, group: Group) -> Cell:
     elif (waited := _waited_for_a_fault(measure, group)) and 2 * waited >= len(group.counted):  # as the median did
         bad, text = True, f"{text} {DAGGER}"
         text += f" {waited}/{len(group.counted)}" * (waited < len(group.counted))
-    return Cell(text, look="amber" * bad, below=below)
+    return Cell(text, look="amber harm" if bad and measure.harm else "amber" * bad, below=below)
 
 
 def _waited_for_a_fault(measure: Measure, group: Group) -> int:

@@ -7,6 +7,7 @@ election among heartbeats says more than the heartbeats); then whatever came las
 
 from __future__ import annotations
 
+import re
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
@@ -81,7 +82,8 @@ class Bar:
 class Scene:
     """All that is drawn between ``start`` and ``end`` (ns), on the lines of ``nodes``.
 
-    ``earlier``: operations of the violation that ended before; ``omitted``: kind -> how many are not drawn.
+    ``earlier``: operations of the violation that ended before; ``omitted``: kind -> how many are not drawn;
+    ``decisive``: the messages and marks that stand out, see :func:`_decisive`.
     """
 
     start: int
@@ -93,6 +95,7 @@ class Scene:
     bars: list[Bar] = field(default_factory=list)
     earlier: list[str] = field(default_factory=list)
     omitted: Counter[str] = field(default_factory=Counter)
+    decisive: list[Message | Point] = field(default_factory=list)
 
     def instants(self) -> list[int]:
         """Every instant at which something is drawn, in order."""
@@ -159,7 +162,7 @@ def build_scene(
         for point in points
         if point.kind != "timer" or ((point.node, point.at) not in told and often[point.text] <= FEW_TIMERS)
     ]
-    scene = Scene(start, end, list(nodes))
+    scene = Scene(start, end, list(nodes), decisive=_decisive(messages, points))
     _choose(scene, messages, points, around, budget)
     if window is None:
         chosen = [message.sent for message in scene.messages] + [point.at for point in scene.points]
@@ -218,12 +221,30 @@ def _point(event: TraceEvent) -> Point | None:
     return None
 
 
+def _decisive(messages: Sequence[Message], points: Sequence[Point]) -> list[Message | Point]:
+    """The step that broke an invariant, and the steps in which the other nodes that it names marked the same.
+
+    Of two leaders in one term, these are the two elections, each with the vote that decided it.
+    """
+    broken = next((point for point in points if point.kind == "violation"), None)
+    if broken is None:
+        return []
+    marks = [point for point in points if point.kind == "mark" and point.at <= broken.at]
+    own = [mark for mark in marks if (mark.node, mark.at) == (broken.node, broken.at)]
+    others = set(re.findall(r"\w+", broken.detail)) - {broken.node}
+    texts = {mark.text for mark in own}
+    same = {mark.node: mark for mark in marks if mark.node in others and mark.text in texts}  # the latest of each
+    steps = {(each.node, each.at) for each in (broken, *same.values())}
+    handled = [each for each in messages if not each.lost and (each.target, each.arrived) in steps]
+    return [*own, *same.values(), *handled]
+
+
 def _choose(scene: Scene, messages: list[Message], points: list[Point], around: int, budget: int) -> None:
     groups: dict[str, list[Message | Point]] = {}
-    for message in messages:
+    for message in (each for each in messages if each not in scene.decisive):
         groups.setdefault(message.what, []).append(message)
     told: list[Message | Point] = []
-    for point in points:
+    for point in (each for each in points if each not in scene.decisive):
         if point.kind in _TOLD:
             told.append(point)
         else:
@@ -233,8 +254,8 @@ def _choose(scene: Scene, messages: list[Message], points: list[Point], around: 
         return abs(around - (item.at if isinstance(item, Point) else item.sent))
 
     told.sort(key=nearness)
-    chosen = told[: max(4, budget // 3)]
-    left = told[len(chosen) :]
+    most_told = max(4, budget // 3)
+    chosen, left = [*scene.decisive, *told[:most_told]], told[most_told:]
     for name in sorted(groups, key=lambda name: (len(groups[name]), name)):
         if len(chosen) + len(groups[name]) <= budget * RARE_SHARE:
             chosen += groups[name]

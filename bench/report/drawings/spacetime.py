@@ -11,18 +11,36 @@ import math
 import textwrap
 from collections import Counter
 from collections.abc import Sequence
-from itertools import pairwise
+from itertools import cycle, pairwise
 
 from ...faults.spec import FaultRecord
 from ...history.history import History
 from ...trial.record import TraceEvent
-from .canvas import COLOURS, FAINT, GREEN, INK, RED, RULE, SKY, Axis, Canvas, fit, milliseconds, text_width
+from .canvas import (
+    COLOURS,
+    FAINT,
+    GREEN,
+    INK,
+    ORANGE,
+    PINK,
+    RED,
+    RULE,
+    SKY,
+    Axis,
+    Canvas,
+    fit,
+    milliseconds,
+    text_width,
+)
 from .scene import Band, Bar, Message, Point, Scene, build_scene, shortened
 
 _GUTTER = 84
 _FIRST = {"violation": 0, "mark": 1}
+_THIN, _BOLD = 1.5, 4.0
 _DASHES = ("", "7 3", "2 3")
-_TINTS = {"down": "#9aa3ad", "pause": "#b08d57", "stall": "#b08d57", "partition": "#8e6bbf", "depose": "#8e6bbf"}
+_DOWN = "#9aa3ad"
+_TINTS = ("#8e6bbf", SKY, "#b08d57", GREEN, PINK, ORANGE, "#4d4d4d")
+"""Of the kinds of fault in one diagram, in turn."""
 
 
 def space_time(
@@ -72,10 +90,13 @@ class _Drawing:
             what: (COLOURS[index % len(COLOURS)], _DASHES[index // len(COLOURS) % len(_DASHES)])
             for index, what in enumerate(sorted(kinds, key=lambda what: (-kinds[what], what)))
         }
+        faults = sorted({band.kind for band in scene.bands} - {"down"})
+        self.tints = {"down": _DOWN, **dict(zip(faults, cycle(_TINTS)))}
         self.canvas = Canvas(width, 0, title or "space-time diagram")
         self.columns = {node: _GUTTER + self.spacing * (index + 0.28) for index, node in enumerate(scene.nodes)}
         self.taken: dict[tuple[str, str], list[tuple[float, float]]] = {}
         self.y = 0.0
+        self.decisive = [each for each in scene.messages if each in scene.decisive]
         self._head(title, kinds)
         instants = scene.instants()
         length = min(1500.0, max(360.0, 15.0 * len(instants)))
@@ -88,9 +109,12 @@ class _Drawing:
             self._band(band)
         for bar in scene.bars:
             self._bar(bar)
-        for message in scene.messages:
+        for message in sorted(scene.messages, key=lambda each: each in self.decisive):
             self._message(message)
         # Labels last, over the arrows; those that matter most choose their places first.
+        for message in self.decisive:
+            contents = f"{message.what}: {message.text}"
+            self._label(message.source, self.axis(message.sent) - 9, contents, RED, shortened(contents), bold=True)
         for point in sorted(scene.points, key=lambda point: _FIRST.get(point.kind, 2)):
             self._point(point)
         for bar in scene.bars:
@@ -117,6 +141,8 @@ class _Drawing:
         self.y += 22
         x = float(left)
         entries = [(what, f"{what} ({count})") for what, count in kinds.most_common()]
+        if self.decisive:
+            entries.insert(0, ("decisive", "led to the violation"))
         if any(message.lost for message in self.scene.messages):
             entries.append(("lost", "lost"))
         if any(message.arrived is None or message.arrived > self.scene.end for message in self.scene.messages):
@@ -139,13 +165,15 @@ class _Drawing:
         if what in self.looks:
             colour, dash = self.looks[what]
             self._arrow(x, y - 4, x + 26, y - 4, colour, dash)
+        elif what == "decisive":
+            self._arrow(x, y - 4, x + 26, y - 4, RED, "", width=_BOLD)
         elif what == "lost":
             self.canvas.line(x, y - 4, x + 16, y - 4, FAINT, 1.4)
             self.canvas.cross(x + 20, y - 4, RED, "")
         elif what == "way":
             self.canvas.line(x, y - 4, x + 24, y - 4, FAINT, 1.5, 'stroke-dasharray="3 3"')
         elif what.startswith("band "):
-            self.canvas.rect(x + 6, y - 10, 14, 12, _tint(what[5:]), 'opacity="0.45"')
+            self.canvas.rect(x + 6, y - 10, 14, 12, self.tints[what[5:]], 'opacity="0.45"')
         else:
             self.canvas.rect(x + 9, y - 11, 8, 14, RED if what == "guilty" else "#b9c6d3", 'rx="2"')
 
@@ -202,20 +230,34 @@ class _Drawing:
             # As steep as if it took the rest of the picture, but only its first stretch.
             reach, y2 = 0.3, min(y1 + 16, self.bottom)
         end_x, end_y = x1 + (x2 - x1) * reach, y1 + (y2 - y1) * (reach if arrives and y2 > y1 + 12 else 1.0)
+        if message in self.decisive:
+            self._arrow(x1, y1, end_x, end_y, RED, "", hover, width=_BOLD)
+            return
         self._arrow(x1, y1, end_x, end_y, colour, dash if arrives else "3 3", hover, head=arrives and not message.lost)
         if message.lost and arrives:
             self.canvas.cross(end_x, end_y, RED, hover)
 
     def _arrow(
-        self, x1: float, y1: float, x2: float, y2: float, colour: str, dash: str, hover: str = "", *, head: bool = True
+        self,
+        x1: float,
+        y1: float,
+        x2: float,
+        y2: float,
+        colour: str,
+        dash: str,
+        hover: str = "",
+        *,
+        head: bool = True,
+        width: float = _THIN,
     ) -> None:
         canvas = self.canvas
         angle = math.atan2(y2 - y1, x2 - x1)
-        back_x, back_y = x2 - 7 * math.cos(angle), y2 - 7 * math.sin(angle)
+        length, side = 4 + 2 * width, 1.8 + 1.2 * width  # of the arrow's head
+        back_x, back_y = x2 - length * math.cos(angle), y2 - length * math.sin(angle)
         dashes = f'stroke-dasharray="{dash}"' if dash else ""
-        canvas.line(x1, y1, back_x if head else x2, back_y if head else y2, colour, 1.5, dashes)
+        canvas.line(x1, y1, back_x if head else x2, back_y if head else y2, colour, width, dashes)
         if head:
-            side_x, side_y = -3.6 * math.sin(angle), 3.6 * math.cos(angle)
+            side_x, side_y = -side * math.sin(angle), side * math.cos(angle)
             canvas.add(
                 f'<path d="M{x2:.1f} {y2:.1f}L{back_x + side_x:.1f} {back_y + side_y:.1f}'
                 f'L{back_x - side_x:.1f} {back_y - side_y:.1f}z" fill="{colour}"'
@@ -242,7 +284,7 @@ class _Drawing:
             self.canvas.cross(x, y, INK, hover, 6)
             self._label(point.node, y, "crash", INK, hover)
         else:
-            colour = GREEN if point.kind == "boot" else INK
+            colour = RED if point in self.scene.decisive else GREEN if point.kind == "boot" else INK
             self.canvas.add(f'<circle cx="{x:.1f}" cy="{y:.1f}" r="3.8" fill="{colour}" stroke="#fff"', hover)
             self._label(point.node, y, point.text, colour, hover, bold=point.kind == "mark")
 
@@ -274,7 +316,7 @@ class _Drawing:
         until = "the end" if band.end is None else f"{milliseconds(band.end)} ms"
         hover = f"{band.node}: {band.detail} ({milliseconds(band.start)} ms to {until})"
         opacity = "0.35" if not lane else "0.6"
-        self.canvas.rect(left, y1, width, y2 - y1, _tint(band.kind), f'opacity="{opacity}" rx="2"', hover)
+        self.canvas.rect(left, y1, width, y2 - y1, self.tints[band.kind], f'opacity="{opacity}" rx="2"', hover)
 
     def _label(self, node: str, y: float, text: str, colour: str, hover: str, *, bold: bool = False) -> None:
         """Beside a node's line, moved down until it is free; left out (but for the pointer) if that is too far."""
@@ -292,7 +334,3 @@ class _Drawing:
             self.canvas.line(self.columns[node] + 4, y, x - 1, place, colour, 0.7)
         style = 'paint-order="stroke" stroke="#fff" stroke-width="4.5" stroke-linejoin="round"'
         self.canvas.text(x, place + 3.6, text, 10.5, colour, style + (' font-weight="600"' if bold else ""), hover)
-
-
-def _tint(kind: str) -> str:
-    return _TINTS.get(kind, SKY)

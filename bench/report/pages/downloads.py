@@ -14,7 +14,7 @@ from ...results.result import SweepResult, observed
 from ...results.table import Table
 from ...stats.intervals import interval
 from ...trial import Result
-from ..tables.model import groups, world
+from ..tables.model import groups, promises_of, world
 from ..tables.table_files import FORMATS
 
 MOST_BYTES = 1_200_000
@@ -82,6 +82,7 @@ def cells_frame(result: SweepResult) -> Any:
 
     Of up to five trials the interval is their range. Harm is summed over all trials of a cell. The sweep's own
     metric always has its interval, and a computed sweep has the median of everything that its function returns.
+    The last columns are the promises in which the settings differ.
     """
     import pandas as pd
 
@@ -111,7 +112,7 @@ def cells_frame(result: SweepResult) -> Any:
         for name, each in found_harm.total.items():
             line |= {f"{name}_total": each.count, f"{name}_of_total": each.of}
         listed.append(line)
-    return pd.DataFrame(listed)
+    return pd.DataFrame(listed).assign(**promises_of(result))
 
 
 def trial_json(name: str, result: Result) -> Download | None:

@@ -23,7 +23,7 @@ from ...summary import Group, Measure, Summary, summarize
 from ...summary.sweeps import measures_of
 from ...units import listed, plural
 from ..benchmark import conditions, disturbance
-from ..benchmark.brief import WIDTH, brief_table
+from ..benchmark.brief import WIDTH, brief_table, service_cell
 from ..benchmark.table import scores_of
 from ..sentences import advice, capacity, single_trial
 from ..sentences.basis import basis
@@ -239,7 +239,8 @@ def opening(result: SweepResult, answer: str, table: Comparison | None, ruling: 
         winners = _leaders(ruling, summary.groups) if ruling else []
         measures = summary.measures
         deciding = disturbance.deciding(summary) if ruling else ()
-        scores = partial(scores_of, summary.groups, summary.columns, winners) if groups else None
+        service = service_cell if summary.effects.service else None
+        scores = partial(scores_of, summary.groups, summary.columns, winners, service=service) if groups else None
         brief = partial(brief_table, summary, winners) if groups else None
     else:
         measures = measures_of(groups, described.shown)

@@ -22,6 +22,7 @@ from ...results.harmed import Harmed
 from ...results.single_runs import RESULT, TRIAL, is_run
 from ...results.store import TRIALS_OF_PART, Description, RunFolder
 from ...results.stored_trials import decode_trial, read_result
+from ...results.terminal import typed
 from ...trial import Trial
 from ...units import plural
 from ..sentences import single_trial
@@ -51,6 +52,7 @@ class Entry:
         harm: what was lost, ``none``, or ``not measured``; empty for a run that has no harm of its own.
         safety: of an answer that has one.
         look: the class that colours such an answer.
+        inputs: what the user typed for it, which distinguishes runs of one question.
     """
 
     name: str
@@ -66,6 +68,7 @@ class Entry:
     harm: str = ""
     safety: str = ""
     look: str = ""
+    inputs: str = ""
 
     @property
     def verdict(self) -> str:
@@ -221,6 +224,7 @@ def _sweep(folder: Path) -> Entry:
         when=_minute(str(sitting.get("time", ""))) or _changed(folder),
         title=description.question,
         answer=answer or ("" if total else "No trial has finished."),
+        inputs=description.command.removeprefix("bench sweep "),
         kind=f"sweep, {worlds}" if worlds else "sweep",
         word=word,
         badges=tuple(badges),
@@ -258,6 +262,7 @@ def _answer(folder: Path) -> Entry:
         when=_minute(str(found.provenance.get("time", ""))) or _changed(folder),
         title=found.title,
         answer=found.recommendation,
+        inputs=typed([each for each in found.inputs if not each.default]) or "all defaults",
         kind="answer",
         # A green mark would read as "your setting is safe", which the verdict of the trials does not say.
         word=found.verdict if found.verdict in badges else "",

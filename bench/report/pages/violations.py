@@ -26,7 +26,7 @@ from ...results.table import Cell, Column, Table
 from ...subject import subject_of
 from ...trial import Result, Trial, messages
 from ...trial.bulk import has_bulk
-from ..drawings.scene import Message, shortened
+from ..drawings.scene import LOOK_BACK, Message, shortened
 from ..drawings.theme import themed
 from ..sentences.single_trial import fault_table, only, stored_events, stored_history
 from ..tables.model import world
@@ -72,6 +72,8 @@ class Shown:
         mistake: what was done wrong on purpose, if the trial ran a mutant.
         broken: the checks that failed.
         command: replays it; empty for a live trial, which cannot be.
+        play: writes the page that plays it step by step; empty for a live trial.
+        paper: the source of its protocol, to which the figures and sections in ``mistake`` refer.
         again: runs the same trial again.
         carried: the result, to be saved and replayed without the run's folder.
         drawings: (heading, SVG).
@@ -86,6 +88,8 @@ class Shown:
     broken: tuple[Broken, ...]
     mistake: str = ""
     command: str = ""
+    play: str = ""
+    paper: str = ""
     again: str = ""
     carried: Download | None = None
     drawings: list[tuple[str, str]] = field(default_factory=list)
@@ -143,12 +147,15 @@ def _page(number: int, row: Row, folder: Path, write: bool, again: Again | None)
     trial = row.result
     simulated = trial.runtime == "sim" and bool(trial.protocol)
     name = f"{trial.protocol}-seed{trial.seed}-{row.key[:8]}.json"
+    command = _replay(row, folder, write) if simulated else ""
     return Shown(
         anchor=f"violation-{number + 1}",
         title=_title(row),
         broken=tuple(_broken(trial)),
         mistake=_mistake(trial),
-        command=_replay(row, folder, write) if simulated else "",
+        paper=_paper(trial),
+        command=command,
+        play=_play(command, trial) if command else "",
         again=_command(trial.spec, again) if trial.protocol else "",
         carried=trial_json(name, trial) if simulated and number < CARRIED else None,
         faults=fault_table(trial),
@@ -181,6 +188,19 @@ def _mistake(trial: Result) -> str:
         return f"{trial.mutant}: {find_mutant(subject_of(trial.protocol).family, trial.mutant).why}"
     except UsageError:
         return trial.mutant  # of another version
+
+
+def _paper(trial: Result) -> str:
+    try:
+        return subject_of(trial.protocol).family.paper if trial.mutant else ""
+    except UsageError:
+        return ""
+
+
+def _play(replay: str, trial: Result) -> str:
+    """The player holds a limited number of steps, so it starts shortly before a late violation."""
+    start_ms = (max((verdict.at for verdict in trial.violations), default=0) - LOOK_BACK) // 1_000_000
+    return f"{replay} --page play.html" + f" --from {start_ms}ms" * (start_ms > 0)
 
 
 def _replay(row: Row, folder: Path, write: bool) -> str:

@@ -22,6 +22,7 @@ from ...results.store import Row
 from ...results.table import Cell, Column, Table
 from ...summary import Group
 from ...summary.metrics import Measure, measure, own_measure
+from ...summary.promises import differing_promises
 from ...trial import Result, promises
 from ...units import plural, unit_for
 
@@ -29,6 +30,7 @@ BOUND = ("throughput_ops_s",)
 """What a floor bounds: marked where it did."""
 BEYOND = "beyond"
 """In place of a duration that is longer than what was observed."""
+PROMISED = "what the protocol declares for this setting, not what the trials measured"
 SYMBOLS = {"valid": "✓", "invalid": "✗", "unknown": "?"}
 MOST_TRIALS = 200
 """Trials listed one by one; the Parquet files hold the rest."""
@@ -152,8 +154,10 @@ def cell_table(result: SweepResult, link: Callable[[Row], str] | None = None) ->
     own = own_names(row.result for row in result.rows)
     medians = (*_own(result), *(each for each in MEDIANS if trials and each[1] not in own))
     columns += [Column(name, f"{explained}; median over trials") for name, _, explained, _ in medians]
+    promised = promises_of(result)
+    columns += [Column(name, PROMISED, numeric=False, facet=True) for name in promised]
     table = Table(columns)
-    for cell, runtime, rows in groups(result):
+    for at, (cell, runtime, rows) in enumerate(groups(result)):
         point = result.description.points[cell]
         cells = [_axis(name, point[name]) for name in axes]
         cells += [Cell(world(runtime), runtime)] * two_worlds(result)
@@ -167,8 +171,15 @@ def cell_table(result: SweepResult, link: Callable[[Row], str] | None = None) ->
             if metric.built_in in BOUND and (bound := sum(row.result.harness_bound for row in rows)):
                 title = f"{bound} of {plural(len(rows), 'trial')} are bounded by the harness"
                 cells[-1] = replace(cells[-1], text=f"{cells[-1].text} ▲", look="number warn", title=title)
-        table.rows.append(cells)
+        table.rows.append([*cells, *(Cell(texts[at], texts[at]) for texts in promised.values())])
     return _without_empty(table)
+
+
+def promises_of(result: SweepResult) -> dict[str, list[str]]:
+    """By its heading, each promise that differs between the settings, with a text for each of :func:`groups`."""
+    return differing_promises(
+        [Group({}, runtime, tuple(row.result for row in rows)) for _, runtime, rows in groups(result)]
+    )
 
 
 def _own(result: SweepResult) -> list[tuple[str, str, str, str]]:
@@ -451,7 +462,7 @@ def totals_of(rows: Sequence[Result]) -> list[tuple[str, str]]:
         badges.append(("✓ no violation found", "valid") if green else ("no violation found", ""))
     badges += amber
     badges += [(f"? {unknown:,} unknown", "unknown")] * bool(unknown)
-    badges += [(f"{void:,} void", "unknown")] * bool(void)
+    badges += [(f"{void:,} void (no usable metrics)", "unknown")] * bool(void)
     badges += [(f"{failed:,} failed", "invalid")] * bool(failed)
     bound = sum(found.harness_bound for found in rows)
     badges += [(f"▲ {bound:,} bounded by the harness", "unknown")] * bool(bound)

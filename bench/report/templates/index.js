@@ -18,6 +18,7 @@ if (form) {
   };
   form.addEventListener("input", apply);
   form.addEventListener("submit", (event) => event.preventDefault());
+  addEventListener("pageshow", apply);  // after Back, the browser refills the form only once this script has run
   form.hidden = false;
   apply();
 }

@@ -16,6 +16,19 @@ for (const table of document.querySelectorAll("table.sortable")) {
     });
     table.tBodies[0].append(...rows);
   }));
+
+  // The cards of a phone have no headings, so a menu presses their buttons.
+  const menu = document.createElement("select");
+  menu.append(new Option(""), ...heads.flatMap((head) => ["↑", "↓"].map((way) => new Option(`${head.textContent} ${way}`))));
+  menu.addEventListener("input", () => {
+    const chosen = menu.selectedIndex - 1, head = heads[Math.floor(chosen / 2)];
+    if (!head) return;
+    head.setAttribute("aria-sort", chosen % 2 ? "ascending" : "descending");
+    head.querySelector("button").click();
+  });
+  const label = Object.assign(document.createElement("label"), { className: "tools sorting", textContent: "sort by" });
+  label.append(menu);
+  table.parentElement.before(label);
 }
 
 // Above a table of some length: a choice for each column of few values, and words that a row must contain.

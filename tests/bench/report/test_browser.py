@@ -4,7 +4,10 @@ from __future__ import annotations
 
 import csv
 import io
+import shutil
+import threading
 from collections.abc import Iterator
+from contextlib import contextmanager
 from dataclasses import replace
 from pathlib import Path
 from xml.etree import ElementTree
@@ -13,6 +16,9 @@ import msgspec
 import pytest
 
 from bench.report import render
+from bench.report.pages.serving import Server, Site
+from bench.report.sources import load
+from bench.report.trials.cells import SMALL_SWEEP, cells_of
 from bench.results.answer import Choice, Comparison, words
 from bench.spec.command import command_of
 from bench.sweep import RunFolder
@@ -21,6 +27,7 @@ from tests.seeds import catching_seed
 
 from ...browser import Browser, Page, browsing, chromium
 from .test_render import conclusion, description, rows
+from .test_trial_pages import made, stored
 
 pytestmark = [
     pytest.mark.external,
@@ -29,6 +36,8 @@ pytestmark = [
 PHONE = 390
 SIDEWAYS = """[...document.querySelectorAll('body *')].filter(e => e.scrollWidth > e.clientWidth + 1
   && ['auto', 'scroll'].includes(getComputedStyle(e).overflowX)).map(e => e.className)"""
+SMALLEST_TEXT = """Math.min(99, ...[...document.querySelectorAll('svg text')].filter(e => e.getClientRects().length)
+  .map(e => parseFloat(getComputedStyle(e).fontSize) * e.ownerSVGElement.getScreenCTM().a))"""
 
 
 @pytest.fixture(scope="module", name="browser")
@@ -85,7 +94,20 @@ def clean(tab: Page, file: Path, fragment: str = "") -> None:
         if medium == "screen":
             assert tab.run("document.documentElement.scrollWidth") <= width
         if width == PHONE:
-            assert tab.run(SIDEWAYS) == [], "a table or a drawing scrolls sideways"
+            assert set(tab.run(SIDEWAYS)) <= {"diagram", "picture"}, "a table scrolls sideways"
+            assert tab.run(SMALLEST_TEXT) >= 7.5, "a drawing was scaled down too far"
+
+
+@contextmanager
+def serving(root: Path) -> Iterator[Server]:
+    with Server(Site(root, load), 0) as server:
+        thread = threading.Thread(target=server.serve_forever, kwargs={"poll_interval": 0.05})
+        thread.start()
+        try:
+            yield server
+        finally:
+            server.shutdown()
+            thread.join()
 
 
 def colours(tab: Page) -> list[str]:
@@ -107,13 +129,58 @@ def test_a_row_leads_to_its_trials_and_their_pages(tab: Page, sweep_page: Path) 
     tab.click("#table-cells a[href^='#cell-']")
     tab.until("location.hash.startsWith('#cell-')")
     cell = tab.run("location.hash")
-    tab.click(f"{cell} tbody tr:last-child td")
-    key = tab.run(f"document.querySelector('{cell} tbody tr:last-child td').textContent")
-    assert tab.run(f"document.querySelector('{cell} .command code').textContent").endswith(f"--trial {key}")
+    assert tab.run(f"document.querySelectorAll('{cell} tbody tr:not(:has(a))').length") == 0
     tab.click(f"{cell} tbody a")
     tab.until("document.querySelector('.trial:target svg')?.checkVisibility()")
     for fragment in (tab.run("location.hash"), cell):
         clean(tab, sweep_page, fragment)
+
+
+def test_a_trial_without_a_page_has_a_command_in_a_file_and_a_link_when_served(tab: Page, tmp_path: Path) -> None:
+    sweep = stored(tmp_path / "large", [made(nodes, seed, "ray") for nodes in (3, 5) for seed in range(SMALL_SWEEP)])
+    cell = f"#{cells_of(sweep)[0].anchor}"
+    last = f"{cell} tbody tr:last-child td"
+    tab.look()
+    tab.open(render(sweep, sweep.folder / "report.html").as_uri() + cell)
+    tab.click(last)
+    key = tab.run(f"document.querySelector('{last}').textContent")
+    assert tab.run(f"document.querySelector('{cell} .command code').textContent").endswith(f"--trial {key}")
+    with serving(tmp_path) as server:
+        tab.open(server.address("large/") + cell)
+        tab.follow(f"{last} a")
+        assert f"trial {key}" in tab.run("document.querySelector('.eyebrow').textContent")
+        assert tab.seen.complaints == []
+
+
+def test_the_filter_of_runs_still_applies_after_back(tab: Page, trial_page: Path, tmp_path: Path) -> None:
+    shutil.copytree(trial_page.parent, tmp_path / "trial")
+    stored(tmp_path / "sweep", [made(3, 1), made(5, 1)])
+    shown = "[...document.querySelectorAll('.runs tbody tr')].filter(row => !row.hidden).length"
+    with serving(tmp_path) as server:
+        tab.look()
+        tab.open(server.address())
+        tab.type("#find input", "half-is-a-majority")
+        tab.run("addEventListener('unload', () => {})")  # keeps the page out of the browser's cache of live pages
+        tab.follow(".runs tr:not([hidden]) .what a")
+        tab.run("history.back()")
+        tab.until("document.querySelector('#find input')?.value && document.readyState == 'complete'")
+        assert tab.run(shown) == 1
+
+
+def test_the_cards_of_a_phone_are_sorted_by_a_menu(tab: Page, sweep_page: Path) -> None:
+    tab.look(width=PHONE)
+    tab.open("about:blank")
+    tab.open(sweep_page.as_uri() + "#results")
+    tab.until("document.querySelector('#results .sorting').checkVisibility()")
+    assert not tab.run("document.querySelector('.by-heading').checkVisibility()")
+    assert tab.run("(box => box.scrollHeight - box.clientHeight)(document.querySelector('#results .scroll'))") == 0
+    for way, descending in (("↓", True), ("↑", False)):
+        nodes = tab.run(f"""(menu => {{
+          menu.value = 'nodes {way}';
+          menu.dispatchEvent(new Event('input'));
+          return [...document.querySelectorAll('#table-cells tbody tr')].map(row => Number(row.cells[0].dataset.v));
+        }})(document.querySelector('#results .sorting select'))""")
+        assert len(set(nodes)) > 1 and nodes == sorted(nodes, reverse=descending)
 
 
 def test_every_plot_is_saved_as_an_svg_that_needs_no_page(tab: Page, sweep_page: Path) -> None:
@@ -340,57 +407,41 @@ def test_the_page_of_a_study(tab: Page, tmp_path: Path) -> None:
 
 
 def test_the_index_and_what_is_served(tab: Page, sweep_page: Path, trial_page: Path, tmp_path: Path) -> None:
-    import shutil
-    import threading
-
     from bench.report.pages.index import write
-    from bench.report.pages.serving import Server, Site
-    from bench.report.sources import load
 
     root = tmp_path / "runs"
     for page in (sweep_page, trial_page):
         shutil.copytree(page.parent, root / page.parent.name)
     clean(tab, write(root))
-    with Server(Site(root, load), 0) as server:
-        thread = threading.Thread(target=server.serve_forever, kwargs={"poll_interval": 0.05})
-        thread.start()
-        try:
-            tab.look()
-            for path, part in (("", ""), ("sweep/", ""), ("trial/", "#violation-1")):
-                tab.open("about:blank")
-                tab.open(server.address(path) + part)
-                assert tab.seen.complaints == []
-                asked = [each for each in tab.seen.requests if not each.startswith("data:")]
-                assert all(each.startswith(server.address) for each in asked)
-            assert tab.run("document.querySelector('#violation-1').offsetHeight > 0")
-            tab.open(server.address + "sweep/")
-            assert tab.run("document.querySelectorAll('[data-for=table-cells] select').length") == 3, "its script runs"
-            tab.open(server.address)
-            links = "[...document.querySelectorAll('.runs .what a')].map(a => a.getAttribute('href')).sort()"
-            assert tab.run(links) == [
-                "/sweep/",
-                "/trial/",
-            ]
-            tab.run("""(() => {
-              const form = document.getElementById('find');
-              form.words.value = 'half-is-a-majority';
-              form.dispatchEvent(new Event('input'));
-            })()""")
-            shown = "[...document.querySelectorAll('.runs tbody tr')].filter(row => row.offsetHeight > 0).length"
-            assert tab.run(shown) == 1
-        finally:
-            server.shutdown()
-            thread.join()
+    with serving(root) as server:
+        tab.look()
+        for path, part in (("", ""), ("sweep/", ""), ("trial/", "#violation-1")):
+            tab.open("about:blank")
+            tab.open(server.address(path) + part)
+            assert tab.seen.complaints == []
+            asked = [each for each in tab.seen.requests if not each.startswith("data:")]
+            assert all(each.startswith(server.address().partition("?")[0]) for each in asked)
+        assert tab.run("document.querySelector('#violation-1').offsetHeight > 0")
+        tab.open(server.address("sweep/"))
+        assert tab.run("document.querySelectorAll('[data-for=table-cells] select').length") == 3, "its script runs"
+        tab.open(server.address())
+        links = "[...document.querySelectorAll('.runs .what a')].map(a => a.getAttribute('href')).sort()"
+        assert tab.run(links) == [
+            "/sweep/",
+            "/trial/",
+        ]
+        tab.run("""(() => {
+          const form = document.getElementById('find');
+          form.words.value = 'half-is-a-majority';
+          form.dispatchEvent(new Event('input'));
+        })()""")
+        shown = "[...document.querySelectorAll('.runs tbody tr')].filter(row => row.offsetHeight > 0).length"
+        assert tab.run(shown) == 1
 
 
 @pytest.mark.long
 def test_a_script_in_the_files_of_a_run_does_not_run(tab: Page, sweep_page: Path, tmp_path: Path) -> None:
-    import shutil
-    import threading
-
-    from bench.report.pages.serving import Server, Site
     from bench.report.render import Kept
-    from bench.report.sources import load
 
     evil = "<script>document.title = 'owned'</script>"
     root = tmp_path / "runs"
@@ -400,19 +451,13 @@ def test_a_script_in_the_files_of_a_run_does_not_run(tab: Page, sweep_page: Path
     shutil.copytree(sweep_page.parent, root / "written")
     file = root / "written" / "report.html"
     file.write_text(file.read_text().replace("</main>", f"{evil}</main>"))
-    with Server(Site(root, load), 0) as server:
-        thread = threading.Thread(target=server.serve_forever, kwargs={"poll_interval": 0.05})
-        thread.start()
-        try:
-            tab.look()
-            for name in ("sweep", "written"):
-                tab.open(server.address(f"{name}/"))
-                assert tab.run("document.title") == "Which is <better>?"
-                assert any("Content Security Policy" in each for each in tab.seen.complaints)
-                assert tab.run("document.querySelectorAll('[data-for=table-cells] select').length") == 3
-        finally:
-            server.shutdown()
-            thread.join()
+    with serving(root) as server:
+        tab.look()
+        for name in ("sweep", "written"):
+            tab.open(server.address(f"{name}/"))
+            assert tab.run("document.title") == "Which is <better>?"
+            assert any("Content Security Policy" in each for each in tab.seen.complaints)
+            assert tab.run("document.querySelectorAll('[data-for=table-cells] select').length") == 3
 
 
 def test_a_wide_table_does_not_squeeze_its_plot(tab: Page, sweep_page: Path) -> None:

@@ -129,7 +129,7 @@ def test_a_user_asks_stops_and_finds_runs(tmp_path: Path, width: int) -> None:
         assert shown(tab, ".runs td.harm") == ["32 of 58 updates lost"]
         choose(tab, "#find [name=word]", "")
         tab.type("#find input", "lock-ttl")
-        assert shown(tab, ".runs .what") == shown(tab, "[data-name=lock-ttl] a")
+        assert shown(tab, ".runs .what a") == shown(tab, "[data-name=lock-ttl] a")
 
         for name in catalog.paths():
             tab.open(server.address(f"ask/{name}"))

@@ -328,3 +328,12 @@ def test_the_index_as_a_file_links_only_what_was_written(tmp_path: Path) -> None
     assert 'href="t%23o/report.html"' in html
     assert "one/report.html" not in html
     assert html.count("<tr data-kind") == 2
+
+
+def test_the_page_of_any_trial_is_drawn_on_request_and_not_stored(client: Client) -> None:
+    row = next(each for each in load(client.root / "a sweep").rows if each.result.runtime == "ray")
+    answer = client.ask(f"/a%20sweep/trial-{row.key}.html")
+    assert answer.status == 200 and f"seed {row.result.seed}</h1>" in answer.body
+    assert not list((client.root / "a sweep").glob("trial-*"))
+    for path in ("/a%20sweep/trial-zzzz.html", f"/linked-run/trial-{row.key}.html"):
+        assert client.ask(path).status == 404
