@@ -282,6 +282,8 @@ class Family:
             It gives the metric ``busiest_node_share``.
         measures: server config -> what its marks let :mod:`bench.metrics.tradeoffs` count: ``waits``, ``refusals``,
             ``work``, ``streams`` or ``paths``.
+        focus: the two or three metrics that it is about, by the names that ``--show`` takes. Those that were measured
+            lead a sweep's answer, table and first plot. Empty: those of its kind of workload.
         weighs: whether a simulated run estimates the bytes between servers during the load, as the metric
             ``load.bytes``. That costs time for every message.
         all_to_all: whether every server may send to all others, or keeps track of them. Memory or time then grows with
@@ -376,6 +378,7 @@ class Family:
     applied: str = ""
     replicas_of: Callable[[Any, tuple[str, ...], str], tuple[str, ...]] | None = None
     measures: Callable[[Any], tuple[str, ...]] | None = None
+    focus: tuple[str, ...] = ()
     weighs: bool = False
 
     # What its links need.

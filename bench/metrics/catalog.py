@@ -5,6 +5,7 @@ from __future__ import annotations
 from ..checkers.harm import WORDS as HARM_WORDS
 from ..trial.capacity import CAPACITY
 from ..trial.programs import OWN_METRIC, UNSENT
+from .checked import CHECKED
 from .declaration import NUMBER, RATE, SECONDS, SHARE, LatencyColumn, Metric, title_of, unit_of
 
 THROUGHPUT, UNSERVED = "throughput_ops_s", "latency_censored"
@@ -13,6 +14,7 @@ LOSS, BACK_TO_NORMAL = "throughput_loss", "back_to_normal_s"
 UNTIL_FAULT_END, CATCH_UP, CATCH_UP_CENSORED = "outage_until_fault_end", "catch_up_s", "catch_up_censored"
 FELL_BEHIND = "fell_behind_ops_s"
 MOVED, STALENESS = "moved_share", "bounded-staleness.staleness_s_max"
+BUSIEST, ABORTED, MEAN_IN_DOUBT = "busiest_node_share", "aborted_share", "mean_in_doubt_s"
 PHASES = {
     "before": "before the first scheduled fault",
     "during": "while a scheduled fault was in force",
@@ -272,7 +274,7 @@ _OPTIONAL = (
         "With `phi_threshold`: the requests that were refused although enough replicas were alive.", event=True,
     ),
     Metric(
-        "busiest_node_share", "busiest node's share", SHARE,
+        BUSIEST, "busiest node's share", SHARE,
         "`ring`: the busiest node's share of all reads and writes that replicas served. `leaderless`: its share if "
         "each request counts once at every replica of its key.",
     ),
@@ -295,6 +297,16 @@ _OPTIONAL = (
     Metric(
         "fast_path_share", "commits on the fast path", SHARE,
         "`epaxos`: the share of commits that took the fast path.", more_is_better=True,
+    ),
+    Metric(
+        ABORTED, "aborted transactions", SHARE,
+        "Commit protocols: the share of the load's decided transactions that were aborted. Each attempt counts.",
+        aliases=("aborted",),
+    ),
+    Metric(
+        MEAN_IN_DOUBT, "mean time in doubt", SECONDS,
+        "Commit protocols: the mean time from a participant's yes vote to its decision, over the load's transactions. "
+        "It is missing if a participant never decided.",
     ),
     Metric(
         "busiest_cpu_per_operation_s", "CPU per operation, busiest server", SECONDS,
@@ -356,6 +368,7 @@ SECTIONS = {
     "Elections": _ELECTIONS,
     "Failure detectors": _DETECTION,
     "Harm": _HARM,
+    "Commits, locks and deliveries": CHECKED,
     "Costs": _COSTS,
     "Only where they were measured": _OPTIONAL,
     "Your own program": _PROGRAMS,

@@ -18,6 +18,7 @@ from ..units import seconds
 from ..workload.loads import writes_of
 from .catalog import MOVED
 from .catch_up import catch_up
+from .commits import commit_metrics
 from .detection import lives, quality
 from .elections import needless_elections
 from .fault_phases import served_share
@@ -56,6 +57,7 @@ def measure(trial: Trial, record: RunRecord, family: Family, requests: Requests)
             found["streaming_s"] = seconds(max(times) - max(changes, default=min(times)))
     if "paths" in marked:
         found |= _fast_path(marks)
+    found |= commit_metrics(record.emitted, start, end)
     found |= catch_up(trial, record, end)
     found |= cpu_times(record.costs)
     return {name: float(value) for name, value in found.items()}

@@ -13,11 +13,11 @@ from ..stats.decision import Frequency
 from ..trial.capacity import CAPACITY
 from .cells import Group, conditions_of
 from .choice import Decision
+from .focus import MESSAGES, STREAMS, is_by_kind
 from .metrics import Measure, measure
 from .outcomes import IN_THE_MEDIAN, OVERLOAD, UNPROVEN, UNRECOVERED, VIOLATION, frequencies, has
 from .service import STOPPED, service_of, stopped_trials
 from .trends import Change, Trend, in_order, is_ordered, trends_of
-from .varied import MESSAGES, READS_AND_WRITES, STREAMS
 
 MOST_CHANGES = 2
 """So many changes are stated for an axis, and one more if the user asked for that many metrics."""
@@ -85,7 +85,11 @@ def kind_of(metric: Measure) -> str:
 
 
 def effects_of(
-    groups: Sequence[Group], measures: Sequence[Measure], asked: Sequence[Measure], decisions: Sequence[Decision]
+    groups: Sequence[Group],
+    measures: Sequence[Measure],
+    asked: Sequence[Measure],
+    focus: Sequence[Measure],
+    decisions: Sequence[Decision],
 ) -> Effects:
     """The effects among the cells of one runtime. ``measures`` has the ranked metrics first."""
     seen = {group: found for group in in_order(groups) if not (found := frequencies(group.trials))[VIOLATION].hits}
@@ -110,7 +114,7 @@ def effects_of(
 
     stated = {*outcomes, *[STALENESS] * ("stale_reads" in outcomes)}
     faults = any(had_fault(trial) for group in seen for trial in group.trials)
-    ordered = [each for each in by_importance(measures, asked, faults=faults) if each.built_in not in stated]
+    ordered = [each for each in by_importance(measures, asked, focus, faults=faults) if each.built_in not in stated]
     defeats = ((each.winner, *defeat) for each in decisions for defeat in each.ruled_out.items())
     proven = {(group, cause.name): winner for winner, group, cause in defeats if winner and isinstance(cause, Measure)}
     trends = trends_of(serving or list(seen), ordered, proven)
@@ -119,7 +123,9 @@ def effects_of(
     return Effects(list(seen), service, outcomes, unavoidable, trends, ordered, asked)
 
 
-def by_importance(measures: Sequence[Measure], asked: Sequence[Measure], *, faults: bool) -> list[Measure]:
+def by_importance(
+    measures: Sequence[Measure], asked: Sequence[Measure], focus: Sequence[Measure], *, faults: bool
+) -> list[Measure]:
     """Harm, then what was asked for, then what the sweep or its workload is about, and speed last.
 
     A sweep without ``faults`` is about speed, and its outages only repeat the tail of its latency.
@@ -131,10 +137,13 @@ def by_importance(measures: Sequence[Measure], asked: Sequence[Measure], *, faul
         tiers = (
             metric.harm or metric.built_in == UNSERVED,
             metric in asked,
-            metric.built_in in (CAPACITY, *OUTAGES, *STREAMS),
+            metric.built_in in (CAPACITY, *STREAMS),
+            metric in focus and metric.built_in not in SPEED,
+            metric.built_in in OUTAGES,
             metric.built_in not in (*SPEED, MESSAGES),
-            metric.built_in in READS_AND_WRITES,
+            metric in focus,
+            is_by_kind(metric),
         )
         return (*tiers, True).index(True)
 
-    return sorted(dict.fromkeys([*asked, *measures]), key=place)
+    return sorted(dict.fromkeys([*asked, *focus, *measures]), key=place)

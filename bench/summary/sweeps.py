@@ -10,7 +10,7 @@ from functools import cached_property
 from ..checkers import harm as harms
 from ..errors import UsageError
 from ..faults.spec import LOAD_CHANGES
-from ..metrics.catalog import CATCH_UP, FELL_BEHIND, LONGEST_OUTAGE, LOSS, OUTAGE, THROUGHPUT, UNSERVED
+from ..metrics.catalog import BUSIEST, CATCH_UP, FELL_BEHIND, LONGEST_OUTAGE, LOSS, OUTAGE, THROUGHPUT, UNSERVED
 from ..metrics.longest_outage import had_fault
 from ..results.decision import Ruling
 from ..results.result import SweepResult
@@ -22,11 +22,11 @@ from ..workload.loads import kind_of
 from .cells import Group, conditions_of, groups_of, leading, settings_of, split_by
 from .choice import Decision, decide
 from .effects import OUTAGES, SPEED, Effects, effects_of
+from .focus import descriptive_metrics, focus_of, with_medians
 from .goals import Goal, goal_of
 from .judging import Outcome
 from .metrics import Measure, columns_named, measure, script_measure
 from .outcomes import IN_THE_MEDIAN, outcomes_of
-from .varied import BUSIEST, descriptive_metrics, metrics_of_varied
 
 PARTIAL_OUTAGES = ("write_outage_s", "read_outage_s", LONGEST_OUTAGE)
 HIDDEN = 3.0
@@ -100,9 +100,15 @@ class Summary:
         return (*self.measures, *(script_measure(name, trials) for name in names if name not in known))
 
     @cached_property
+    def focus(self) -> list[Measure]:
+        """The columns that its protocols or their workload are about."""
+        names = focus_of([each for group in self.groups for each in group.trials])
+        return [each for name in names for each in self.measures if each.built_in == name]
+
+    @cached_property
     def relevant(self) -> list[Measure]:
         """The columns for the first screen. If the workload has a purpose of its own, its speed is not among them."""
-        named = {*(each.name for each in (*self.asked, *self.ranking)), *self.goal.columns.values()}
+        named = {*(each.name for each in (*self.asked, *self.focus, *self.ranking)), *self.goal.columns.values()}
         own_purpose = _workload_metrics([each for group in self.groups for each in group.trials])
         left_out = (*SPEED, *OUTAGES) if own_purpose else ("write_outage_s", "read_outage_s")
         return [each for each in self.columns if each.name in named or each.built_in not in left_out]
@@ -112,7 +118,7 @@ class Summary:
         """What the axes change. Settings have no effects of their own, because each stands for several cells."""
         if self.of_settings:
             return Effects()
-        return effects_of(self.leading, [*self.ranking, *self.relevant], self.asked, self.decisions)
+        return effects_of(self.leading, [*self.ranking, *self.relevant], self.asked, self.focus, self.decisions)
 
     @property
     def headline(self) -> list[Measure]:
@@ -120,7 +126,7 @@ class Summary:
         wanted = [each for each in self.measures if each.name in self.goal.columns.values()]
         merits = [metric for each in self.decisions for metric in each.merits[-1:]]
         chosen, changed = [*merits[:1], *wanted], self.effects.metrics
-        ordered = [*chosen, *changed] if self.choice_first else [*changed, *self.asked, *chosen]
+        ordered = [*chosen, *changed] if self.choice_first else [*changed, *self.asked, *self.focus[:1], *chosen]
         return list({each.name: each for each in (*ordered, *self.ranking[:1])}.values())
 
     @cached_property
@@ -240,8 +246,7 @@ def measures_of(groups: Sequence[Group], more: Sequence[str] = ()) -> tuple[Meas
     more = columns_named(more, trials)
     if any(each.protocol for each in trials):
         searched = CAPACITY in more or any(each.capacity for each in trials)
-        names = [CAPACITY if searched else THROUGHPUT, "p50_s", "p99_s"]
-        names += metrics_of_varied(groups)
+        names = [CAPACITY if searched else THROUGHPUT, "p50_s", "p99_s", *with_medians(focus_of(trials))]
         names += [BUSIEST] * (searched and any("busiest_node_utilization" in each.metrics for each in trials))
         outages = [found for group in groups if (found := group.estimate(measure(OUTAGE)))]
         names += [OUTAGE] * (any(map(had_fault, trials)) or any(each.best for e in outages for each in e.readings))

@@ -70,6 +70,7 @@ class Kind:
         preloads: the function with which ``--preload`` writes a fresh number to a key; empty if there is none.
         everywhere: whether every client does every final read, so that they reach every replica that has a client.
             The history then marks them with the argument ``("final", round)``.
+        focus: the two or three metrics that it is about, unless a protocol has its own ``focus``.
         ranked_by: the columns by which a sweep ranks its settings, where its purpose is not to serve requests fast.
     """
 
@@ -87,6 +88,7 @@ class Kind:
     turn_trips: ClassVar[float] = 0.0
     preloads: ClassVar[str] = ""
     everywhere: ClassVar[bool] = False
+    focus: ClassVar[tuple[str, ...]] = ()
     ranked_by: ClassVar[tuple[str, ...]] = ()
 
     def draw(self, function: str, draws: Draws) -> tuple[int | None, Any]:

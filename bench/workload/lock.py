@@ -26,6 +26,7 @@ class Lock(Kind):
     reads = ("inspect",)
     mixes: ClassVar[Mapping[str, Mix]] = {"lock": (("update", 1.0),)}
     harms = ("lost_writes", "duplicated_effects", "double_holds")
+    focus = ("dead_holder_wait", "lock_wait")
     turn_trips = 6.0  # a read and a write, between two steps of a replicated lock service
 
     def draw(self, function: str, draws: Draws) -> tuple[int | None, Any]:

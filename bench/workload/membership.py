@@ -21,6 +21,7 @@ class Membership(Kind):
     about = "ask whether a member is up, and which one acts for the group"
     requests: ClassVar[Mapping[str, type]] = {"is-up": IsUp, "act": Act}
     reads = ("is-up",)
+    focus = ("detection", "mistake_rate")
     ranked_by = ("mistake_rate", "detection_s")
     mixes: ClassVar[Mapping[str, Mix]] = {"membership": (("is-up", 1.0),), "duty": (("act", 1.0),)}
 

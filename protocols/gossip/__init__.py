@@ -57,6 +57,7 @@ family = Family(
     },
     audits=audits,
     failover_s=lambda server, client, n: server.spreads(n),
+    focus=("convergence",),
 )
 
 __all__ = ["Client", "ClientConfig", "GossipConfig", "Server", "View", "family"]

@@ -83,6 +83,8 @@ def brief_table(summary: Summary, chosen: Collection[Group] = (), width: int = W
     asked = {*(each.name for each in summary.asked), *summary.goal.columns.values(), CAPACITY}
     needed = [each for each in fields if (each.metric.name in asked if each.metric else not each.equal or each.alarms)]
     others = _by_interest([each for each in fields if each.metric and each not in needed], summary)
+    focused = [each for each in fields if each.metric in summary.focus and each not in needed]
+    needed += [each for each in focused if each in others] or focused[: not any(each.metric for each in needed)]
     if not any(each.metric or each.heading == SERVICE for each in needed):  # at least one result has a column
         needed += [*others, *_ranked(fields, summary), *fields][:1]
     # Both sides of a trade-off matter more than a second axis that goes across.
@@ -133,7 +135,8 @@ def _bare(cell: Cell) -> Cell:
 
 def _fields(summary: Summary) -> list[_Field]:
     """In the order of their columns."""
-    groups, measures, relevant = summary.groups, summary.measures, summary.relevant
+    groups, measures = summary.groups, summary.measures
+    relevant = dict.fromkeys([*summary.focus, *summary.relevant])
     trials = [each for group in groups for each in group.trials]
 
     def field(heading: str, cell: Callable[[Group], Cell]) -> _Field:

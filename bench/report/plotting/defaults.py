@@ -19,7 +19,7 @@ from ...results.grid import PART
 from ...results.result import SweepResult
 from ...summary import Group, Measure, Summary, capacities, clients, measure
 from ...summary.cells import LOADS, split_by
-from ...summary.varied import READS_AND_WRITES
+from ...summary.focus import is_by_kind
 from ...trial.capacity import MAX, RATE
 from .courses import Course, changes_load, faults_of, stored_courses, timeline_of, typical
 from .plot import (
@@ -140,12 +140,13 @@ def further_plots(result: SweepResult, summary: Summary, everything: bool) -> li
 
 
 def deciding_metrics(summary: Summary, cells: Sequence[Group]) -> list[Measure]:
-    """The metric that ranks the cells, then what sets cells aside or was asked for, then the rest of the ranking."""
+    """The focus or the metric that ranks, then what sets cells aside or was asked for, then the rest that rank."""
     merits = [each for decision in summary.decisions for each in decision.merits[:1]]
     standard = (THROUGHPUT, *LATENCIES)
     notable = [each for each in summary.measures if each.name not in standard]
-    notable.sort(key=lambda each: each.built_in in READS_AND_WRITES)  # a sweep of quorums shows these unasked
-    listed = {each.name: each for each in (*merits[:1], *summary.ranking[:1], *notable, *summary.ranking)}
+    notable.sort(key=is_by_kind)
+    focus = [] if summary.choice_first or summary.asked or not summary.command else summary.focus
+    listed = {each.name: each for each in (*focus, *merits[:1], *summary.ranking[:1], *notable, *summary.ranking)}
     harms = [each for each in listed.values() if each.harm]
     ordered = dict.fromkeys([*list(listed.values())[:1], *harms[:1], *listed.values()])
     known = [each for each in ordered if _measured(each, cells)]

@@ -27,7 +27,6 @@ from ...summary.service import (
     stopped_trials,
 )
 from ...summary.trends import Change, Trend, factor_between, follows_the_load, is_ordered, largest_change
-from ...summary.varied import BUSIEST
 from ...units import listed, plural
 from .cell_names import COUNTED, axes_text, cells_text, either, failures_text
 from .numbers import value_text
@@ -291,13 +290,12 @@ def _survives(trend: Trend, stated: Stated, *, within_span: bool = False) -> str
 def _unchanged(trend: Trend, summary: Summary, changes: Sequence[Change]) -> list[str]:
     """How large a change could still be, in the first metrics that were asked for or are ranked and show none."""
     changed = [each.measure for each in (*changes, *trend.shown)]
-    varied = [each for each in summary.relevant if each.built_in in (BUSIEST, "read_p50_s", "write_p50_s")]
     ranked = [each for each in summary.ranking if kind_of(each) not in map(kind_of, changed)]
     # A change that is plain in the table, though not proven, must not be called unclear.
     notable = [each.measure for each in trend.changes if each.notable]
     by_verb: dict[str, list[str]] = {}
     said = []
-    for metric in dict.fromkeys([*summary.asked, *varied, *ranked]):
+    for metric in dict.fromkeys([*summary.asked, *summary.focus, *ranked]):
         estimates = [group.estimate(metric) for group in trend.line]
         if metric in changed or metric not in summary.effects.measures or follows_the_load(metric, trend.line):
             continue

@@ -65,6 +65,8 @@ NOUNS = {
     "mistakes": "number of mistaken suspicions",
     "mistake_s": "length of a false suspicion",
     "fast_path_share": "share of commits on the fast path",
+    "aborted_share": "share of aborted transactions",
+    "mutual-exclusion.overtaken": "share of grants out of turn",
     "busiest_node_share": "share of the busiest node",
     "busiest_node_utilization": "utilization of the busiest node",
 }

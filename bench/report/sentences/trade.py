@@ -9,9 +9,9 @@ from ...results.grid import show
 from ...stats.decision import is_above
 from ...stats.significance import MARGIN
 from ...summary import Decision, Group
+from ...summary.focus import is_by_kind
 from ...summary.promises import risk_of, tolerated
 from ...summary.trends import factor_between
-from ...summary.varied import READS_AND_WRITES
 from ...units import listed, plural
 from . import wording
 from .cell_names import axes_text
@@ -36,7 +36,7 @@ def _gain(decision: Decision, leader: Group, rival: Group, stated: Stated) -> st
     if avoided := decision.aside.get(rival):
         return f"avoids {outcome_noun(avoided[0])}"
     # A smaller quorum speeds up only one kind of request, which the latency of all of them understates.
-    by_kind = [each for each in decision.shown if each.built_in in READS_AND_WRITES]
+    by_kind = [each for each in decision.shown if is_by_kind(each)]
     differences = replace(decision, asked=(*decision.asked, *by_kind)).differences_from(rival)
     if gains := {metric: found for metric, found in differences.items() if found.higher == metric.maximise}:
         metric = max(gains, key=lambda each: abs(math.log(gains[each].ratio or math.inf)))

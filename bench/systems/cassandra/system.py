@@ -38,6 +38,7 @@ def _roles(settings: CassandraSettings, nodes: int) -> list[Role[CassandraCluste
 
 DECLARED: Declared[CassandraSettings, CassandraCluster] = Declared(
     name="cassandra",
+    focus=("read_p99", "write_p99"),
     about="a ring with each consistency level; its model is leaderless (Maven: cassandra-all)",
     does_more="a query language, wide rows, log-structured storage, compaction and repair",
     settings=CassandraSettings,

@@ -249,6 +249,7 @@ class Description(ABC, Generic[S]):
         settles: For a system that serves ``membership``: the seconds until so many members agree on who is up.
         partitioned: For some settings and a number of members, whether they divide the keys among them. The default
             load then has thousands of keys.
+        focus: The two or three metrics that it is about. See :attr:`protocols.family.Family.focus`.
         capabilities: What it can be given.
         background: The settings in seconds that ``failover_s`` covers, or that no client waits for. The time for
             liveness is derived from the others by their names (:mod:`bench.trial.durations`).
@@ -274,6 +275,7 @@ class Description(ABC, Generic[S]):
     blocked_s: Callable[[S, str], float] = lambda settings, kind: 0.0
     settles: Callable[[S, int], float] | None = None
     partitioned: Callable[[S, int], bool] = lambda settings, nodes: False
+    focus: tuple[str, ...] = ()
     capabilities: Capabilities = Capabilities()
     background: tuple[str, ...] = ()
     values: Literal["bytes", "numbers", "unknown"] = "unknown"

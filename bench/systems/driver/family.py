@@ -38,6 +38,7 @@ def family_of(system: Description[Any]) -> Family:
         kind=system.kind,
         background=system.background,
         partitioned=system.partitioned,
+        focus=system.focus,
         values=system.values,
         independent_servers=system.capabilities.independent_members,
         opinions=system.settles and Opinions(lambda view: (), system.settles, incidental="membership" not in kinds),

@@ -43,6 +43,7 @@ def failover_s(settings: KafkaSettings) -> float:
 
 APACHE_KAFKA: Declared[KafkaSettings, KafkaCluster] = Declared(
     name="apache-kafka",
+    focus=("read_p99", "write_p99"),
     about="Apache Kafka itself, of which isr and kafka are models (Maven: org.apache.kafka:kafka_2.13)",
     does_more="consumer groups, batching, compression, retention and compaction",
     settings=KafkaSettings,

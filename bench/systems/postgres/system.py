@@ -183,6 +183,7 @@ async def _holder(cluster: PostgresCluster, number: int) -> Asked:
 
 DECLARED: Declared[PostgresSettings, PostgresCluster] = Declared(
     name="postgres",
+    focus=("read_p99", "write_p99"),
     about="one server, with transactions at each isolation level (Debian: postgresql)",
     does_more="SQL, many versions of each row on disk, indexes and access control",
     settings=PostgresSettings,

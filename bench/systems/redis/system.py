@@ -319,6 +319,7 @@ class _Existing(ExistingRedis):
 
 DECLARED: Declared[RedisSettings, RedisCluster] = Declared(
     name="redis",
+    focus=("read_p99", "write_p99"),
     about="one server in memory, with each way to persist (Debian: redis-server)",
     does_more="data structures of many kinds, expiry, scripts and publish/subscribe",
     settings=RedisSettings,

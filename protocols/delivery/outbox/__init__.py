@@ -40,6 +40,7 @@ family = Family(
     knobs=KNOBS | {"batch": (4,), "retry_s": (0.01,), "transaction_s": (0.0, 0.015)},
     audits=audits,
     all_to_all=True,
+    focus=("delivery_lag", "p50"),
 )
 
 __all__ = ["Client", "Server", "ServerConfig", "family"]

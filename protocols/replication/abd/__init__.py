@@ -44,6 +44,7 @@ family = Family(
     variants=({}, {"fast_reads": False}, {"write_back": False}, {"operation_timeout_s": 0.4}),
     knobs={"retry_s": (0.01, 0.04), "operation_timeout_s": (0.3, 1.0)},
     audits=audits,
+    focus=("read_p99", "write_p99"),
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

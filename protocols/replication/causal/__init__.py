@@ -45,6 +45,7 @@ family = Family(
         "failover": (True, False),
     },
     audits=lambda: audits(lambda config: True),
+    focus=("convergence",),
 )
 
 __all__ = ["Client", "ClientConfig", "ReplicaConfig", "Server", "family"]

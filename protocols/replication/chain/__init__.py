@@ -107,6 +107,7 @@ family = Family(
         "retry_s": (0.04,),
     },
     all_to_all=True,
+    focus=("read_p99", "write_p99"),
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

@@ -147,6 +147,7 @@ family = Family(
     },
     all_to_all=True,
     failover_s=failover_s,
+    focus=("read_p99", "write_p99"),
 )
 
 __all__ = ["PRESETS", "Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

@@ -126,6 +126,7 @@ family = Family(
     partitioned=lambda config, n: (
         config.replicas < n and (config.replicas == 1 or config.vnodes != type(config)().vnodes)
     ),
+    focus=("read_p99", "write_p99", "busiest_node_share"),
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

@@ -151,6 +151,7 @@ family = Family(
         "operation_timeout_s": (0.4,),
     },
     audits=audits,
+    focus=("convergence",),
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

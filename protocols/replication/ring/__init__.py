@@ -82,6 +82,7 @@ family = Family(
     measures=lambda config: ("work", "streams"),
     stated=stated,
     partitioned=lambda config, nodes: True,
+    focus=("busiest_node_share", "read_p99", "write_p99"),
 )
 
 __all__ = ["Client", "Server", "ServerConfig", "View", "family"]

@@ -42,6 +42,7 @@ family = Family(
         "max_sessions": (6,),  # enough for the most clients of a trial, until one of them restarts
     },
     all_to_all=True,
+    focus=("in_doubt", "p50", "aborted"),
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

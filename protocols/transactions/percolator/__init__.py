@@ -41,6 +41,7 @@ family = Family(
     },
     all_to_all=True,
     turn_trips=16.0,  # a conflict shows only at the commit, and the whole transaction is then repeated
+    focus=("in_doubt", "p50", "aborted"),
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

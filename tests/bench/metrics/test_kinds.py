@@ -22,10 +22,10 @@ from bench.results.result import SweepResult, observed
 from bench.summary import summarize
 from bench.summary.goals import goal_of
 from bench.summary.thresholds import Threshold
-from bench.summary.varied import READS_AND_WRITES
 from bench.trial import Latency, Result
 from tests.bench.summary.made import unmet
 
+READS_AND_WRITES = ("read_p50_s", "read_p99_s", "write_p50_s", "write_p99_s")
 LOAD: dict[str, Any] = {"rate": 100, "arrival": "constant", "duration": 1, "latency": 0.01, "invariants": False}
 WORK_S = 0.001
 """The simulated CPU and disk add less than this to a request."""
@@ -116,10 +116,8 @@ def test_neither_overload_nor_a_stalled_closed_loop_meets_a_bound() -> None:
     assert meets("read_p50 <= 1s", stalled)
 
 
-def test_only_a_sweep_of_quorums_shows_them_unasked(quorums: SweepResult, tmp_path: Path) -> None:
+def test_a_protocol_with_quorums_shows_them_unasked(quorums: SweepResult) -> None:
     assert set(READS_AND_WRITES) <= {each.name for each in summarize(quorums).measures}
-    other = sweep(tmp_path, {"nodes": [3, 4], "read_level": [2]})
-    assert not set(READS_AND_WRITES) & {each.name for each in summarize(other).measures}
 
 
 def test_goals_thresholds_and_comparisons_take_them(quorums: SweepResult) -> None:

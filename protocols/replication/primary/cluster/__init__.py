@@ -66,6 +66,7 @@ family = Family(
     audits=audits,
     all_to_all=True,
     failover_s=failover_s,
+    focus=("read_p99", "write_p99"),
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "Settings", "View", "derive", "family"]

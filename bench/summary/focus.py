@@ -1,0 +1,65 @@
+"""The metrics that a table shows unasked: the focus of its protocols or workloads, and what describes its cells."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from ..errors import UsageError
+from ..metrics.catalog import LATENCY_COLUMNS, MOVED, STALENESS
+from ..subject import subject_of
+from ..trial import Result
+from ..workload.loads import kind_of
+from .cells import Group
+from .metrics import Measure, columns_named, measure
+
+MOST_FOCUSED = 3
+STREAMS = (MOVED, "streaming_s", "stream_sources")
+MESSAGES, MORE_MESSAGES = "messages_per_operation", 1.5
+
+
+def focus_of(trials: Sequence[Result]) -> list[str]:
+    """The measured metrics that the protocols of some trials declare as their focus, or else their workloads."""
+    specs = {(each.protocol, each.spec.workload.kind): each.spec for each in trials if each.protocol}.values()
+    declared: list[str] = []
+    for spec in specs:
+        try:
+            family = subject_of(spec.protocol).family
+            declared += family.focus or kind_of(spec.workload, family).focus
+        except UsageError:  # the protocol of a stored run may not be installed
+            continue
+    names = [name for name in dict.fromkeys(columns_named(declared, ())) if _measured(name, trials)]
+    # In a load of only reads or only writes, their latency would repeat that of all requests.
+    mixed = sum(_measured(f"{kind}_p50_s", trials) for kind in ("read", "write", "cas")) > 1
+    return [name for name in names if mixed or not is_by_kind(measure(name))][:MOST_FOCUSED]
+
+
+def with_medians(focus: Sequence[str]) -> list[str]:
+    """The columns of a focus in the full table, where a percentile of reads or of writes follows their p50."""
+    names = []
+    for name in focus:
+        names += [f"{LATENCY_COLUMNS[name].kind}_p50_s", name] if is_by_kind(measure(name)) else [name]
+    return names
+
+
+def is_by_kind(metric: Measure) -> bool:
+    """Whether a metric is the latency of one kind of operation."""
+    return metric.built_in in LATENCY_COLUMNS and bool(LATENCY_COLUMNS[metric.name].kind)
+
+
+def descriptive_metrics(groups: Sequence[Group], contests: Sequence[Sequence[Group]]) -> list[str]:
+    """The age of stale reads, what a change of membership moved, and the messages if they differ much by setting.
+
+    ``contests`` has the cells that ran under equal conditions.
+    """
+    trials = [each for group in groups for each in group.counted]
+    names = [STALENESS] * any(each.figures.get(STALENESS) for each in trials)
+    names += [name for name in STREAMS if any(name in each.metrics for each in trials)]
+    for cells in contests:
+        messages = [found.value for group in cells if (found := group.estimate(measure(MESSAGES)))]
+        if messages and max(messages) > MORE_MESSAGES * min(messages):
+            return [*names, MESSAGES]
+    return names
+
+
+def _measured(column: str, trials: Sequence[Result]) -> bool:
+    return any(map(measure(column).read, trials))
