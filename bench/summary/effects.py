@@ -51,6 +51,11 @@ class Effects:
     measures: Sequence[Measure] = ()
     asked: Collection[Measure] = ()
 
+    @property
+    def service_differs(self) -> bool:
+        """Whether an axis changes the state of the service. If it stops alike everywhere, that is no effect."""
+        return len(set(self.service.values())) > 1
+
     def usual(self, outcome: str) -> bool:
         """Whether a bad outcome counts against some cell, and is not just one of a few trials."""
         return any(has(outcome, each) for each in self.outcomes[outcome].values())
@@ -69,7 +74,7 @@ class Effects:
     def metrics(self) -> list[Measure]:
         """Those that show the effects, in the order in which an answer states them."""
         names = [SHOWN_BY.get(name, name) for name in self.outcomes if self.usual(name)]
-        if self.service:
+        if self.service_differs:
             names.insert(0, LOSS if all(group.estimate(measure(LOSS)) for group in self.service) else LONGEST_OUTAGE)
         changed = (each.measure for trend in self.trends for each in self.main_changes(trend))
         return [*dict.fromkeys([*map(measure, names), *changed])]

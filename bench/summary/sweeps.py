@@ -52,6 +52,7 @@ class Summary:
         raced: whether ``--decide`` was given.
         by_setting: of a sweep with ``choose``, the summary with one group for each setting. It makes the decisions.
         untried: the number of cells without any trial, as when the budget ran out.
+        script_metric: the column of a script's ``metric``, if it names one.
     """
 
     groups: tuple[Group, ...]
@@ -64,6 +65,7 @@ class Summary:
     raced: bool = False
     by_setting: Summary | None = None
     untried: int = 0
+    script_metric: Sequence[str] = ()
 
     @property
     def answering(self) -> Summary:
@@ -101,9 +103,9 @@ class Summary:
 
     @cached_property
     def focus(self) -> list[Measure]:
-        """The columns that its protocols or their workload are about."""
-        names = focus_of([each for group in self.groups for each in group.trials])
-        return [each for name in names for each in self.measures if each.built_in == name]
+        """The columns that it is about: a script's ``metric``, or else the focus of its protocols or workload."""
+        names = self.script_metric or focus_of([each for group in self.groups for each in group.trials])
+        return [each for name in names for each in self.measures if each.name == name]
 
     @cached_property
     def relevant(self) -> list[Measure]:
@@ -232,6 +234,7 @@ def summarize(result: SweepResult) -> Summary:
     cells = Summary(tuple(groups), measures, tuple(ranking), goal, tuple(unjudged), asked, command, description.decide)
     tried = {cell for cell, _ in result.judged.in_cells()}
     cells = replace(cells, untried=len(result.judged.description.points) - len(tried))
+    cells = replace(cells, script_metric=tuple(columns_named(script_metric, trials)))
     if not (settings := settings_of(groups, description.choose, description.points)):
         return cells
     named = dict.fromkeys([*goal.columns.values(), *(each.name for each in (*ranking, *asked))])
