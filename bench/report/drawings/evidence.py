@@ -32,12 +32,12 @@ def violation_svg(record: RunRecord, result: Result) -> str:
     return "\n".join(pictures)
 
 
-def space_time_svg(record: RunRecord, result: Result, title: str = "") -> str:
+def space_time_svg(record: RunRecord, result: Result, title: str = "", *, narrow: bool = False) -> str:
     """The space-time diagram of the violation alone; empty without a violation or a trace."""
     verdict = _first(result)
     if verdict is None or record.trace is None:
         return ""
-    return space_time(record.trace, title=title, **_choices(record, result, verdict))
+    return space_time(record.trace, title=title, narrow=narrow, **_choices(record, result, verdict))
 
 
 def violation_text(record: RunRecord, result: Result) -> str:

@@ -162,7 +162,7 @@ def build_scene(
         for point in points
         if point.kind != "timer" or ((point.node, point.at) not in told and often[point.text] <= FEW_TIMERS)
     ]
-    scene = Scene(start, end, list(nodes), decisive=_decisive(messages, points))
+    scene = Scene(start, end, list(nodes), decisive=_decisive(messages, points, around))
     _choose(scene, messages, points, around, budget)
     if window is None:
         chosen = [message.sent for message in scene.messages] + [point.at for point in scene.points]
@@ -221,12 +221,12 @@ def _point(event: TraceEvent) -> Point | None:
     return None
 
 
-def _decisive(messages: Sequence[Message], points: Sequence[Point]) -> list[Message | Point]:
-    """The step that broke an invariant, and the steps in which the other nodes that it names marked the same.
+def _decisive(messages: Sequence[Message], points: Sequence[Point], around: int) -> list[Message | Point]:
+    """The step at ``around`` that broke an invariant, and those in which the other nodes it names marked the same.
 
     Of two leaders in one term, these are the two elections, each with the vote that decided it.
     """
-    broken = next((point for point in points if point.kind == "violation"), None)
+    broken = next((point for point in points if point.kind == "violation" and point.at == around), None)
     if broken is None:
         return []
     marks = [point for point in points if point.kind == "mark" and point.at <= broken.at]

@@ -34,8 +34,10 @@ from .canvas import (
 )
 from .scene import Band, Bar, Message, Point, Scene, build_scene, shortened
 
-_GUTTER = 84
+PHONE = 356
+"""The width in px that a drawing has on a phone."""
 _FIRST = {"violation": 0, "mark": 1}
+_LINE = 12
 _THIN, _BOLD = 1.5, 4.0
 _DASHES = ("", "7 3", "2 3")
 _DOWN = "#9aa3ad"
@@ -54,6 +56,7 @@ def space_time(
     rows: Sequence[int] = (),
     title: str = "",
     budget: int = 110,
+    narrow: bool = False,
 ) -> str:
     """A self-contained SVG: no script, no external resource; contents of messages appear under the pointer.
 
@@ -67,24 +70,30 @@ def space_time(
         rows: of the history: the operations that show the violation, drawn in red.
         title: a sentence, wrapped at the top.
         budget: messages and points to draw at most.
+        narrow: for a phone, with closer columns and labels of several lines.
     """
     scene = build_scene(trace, around, window, nodes, faults, history, rows, budget)
-    return scene_svg(scene, title)
+    return scene_svg(scene, title, narrow=narrow)
 
 
-def scene_svg(scene: Scene, title: str = "") -> str:
+def scene_svg(scene: Scene, title: str = "", *, narrow: bool = False) -> str:
     """The SVG of :func:`space_time`, for a scene that has been chosen."""
-    return _Drawing(scene, title).svg()
+    return _Drawing(scene, title, narrow=narrow).svg()
 
 
 class _Drawing:
     """One scene on one canvas."""
 
-    def __init__(self, scene: Scene, title: str) -> None:
+    def __init__(self, scene: Scene, title: str, *, narrow: bool = False) -> None:
         self.scene = scene
         count = max(1, len(scene.nodes))
-        self.spacing = max(128.0, min(230.0, 1020 / count))
-        width = max(_GUTTER + self.spacing * count + 24, 620)
+        self.gutter, self.label_lines = (62, 3) if narrow else (84, 1)
+        if narrow:
+            self.spacing = max(92.0, (PHONE - self.gutter - 16) / count)
+            width = self.gutter + self.spacing * count + 16
+        else:
+            self.spacing = max(128.0, min(230.0, 1020 / count))
+            width = max(self.gutter + self.spacing * count + 24, 620)
         kinds = Counter(message.what for message in scene.messages)
         self.looks = {
             what: (COLOURS[index % len(COLOURS)], _DASHES[index // len(COLOURS) % len(_DASHES)])
@@ -93,7 +102,7 @@ class _Drawing:
         faults = sorted({band.kind for band in scene.bands} - {"down"})
         self.tints = {"down": _DOWN, **dict(zip(faults, cycle(_TINTS)))}
         self.canvas = Canvas(width, 0, title or "space-time diagram")
-        self.columns = {node: _GUTTER + self.spacing * (index + 0.28) for index, node in enumerate(scene.nodes)}
+        self.columns = {node: self.gutter + self.spacing * (index + 0.28) for index, node in enumerate(scene.nodes)}
         self.taken: dict[tuple[str, str], list[tuple[float, float]]] = {}
         self.y = 0.0
         self.decisive = [each for each in scene.messages if each in scene.decisive]
@@ -101,9 +110,9 @@ class _Drawing:
         instants = scene.instants()
         length = min(1500.0, max(360.0, 15.0 * len(instants)))
         self.top = self.y + 46
-        self.axis = Axis(instants, self.top + 8, length, 3, 44)
-        self.bottom = self.axis.end + 22
-        self.canvas.height = self.bottom + 14
+        self.axis = Axis(instants, self.top + 8, length * (1.5 if narrow else 1), 3, 44)
+        self.bottom = self.axis.end + 22 + 2 * _LINE * (self.label_lines - 1)
+        self.canvas.height = self.bottom + 2 + _LINE * self.label_lines
         self._frame()
         for band in scene.bands:
             self._band(band)
@@ -114,7 +123,8 @@ class _Drawing:
         # Labels last, over the arrows; those that matter most choose their places first.
         for message in self.decisive:
             contents = f"{message.what}: {message.text}"
-            self._label(message.source, self.axis(message.sent) - 9, contents, RED, shortened(contents), bold=True)
+            above = self.axis(message.sent) + 2 - _LINE * self.label_lines
+            self._label(message.source, above, contents, RED, shortened(contents), bold=True)
         for point in sorted(scene.points, key=lambda point: _FIRST.get(point.kind, 2)):
             self._point(point)
         for bar in scene.bars:
@@ -183,15 +193,16 @@ class _Drawing:
         ticks = self.axis.ticks(26)
         gaps = [later[1] - sooner[1] for sooner, later in pairwise(ticks)]
         resolution = min(gaps, default=1_000_000)
-        canvas.text(_GUTTER - 18, self.top - 22, "time (ms)", 10.5, FAINT, 'text-anchor="end"')
+        canvas.text(max(56, self.gutter - 18), self.top - 22, "time (ms)", 10.5, FAINT, 'text-anchor="end"')
         for y, time in ticks:
-            canvas.line(_GUTTER - 12, y, right, y, "#eef1f4")
-            canvas.text(_GUTTER - 18, y + 3.6, milliseconds(time, resolution), 10.5, FAINT, 'text-anchor="end"')
+            canvas.line(self.gutter - 12, y, right, y, "#eef1f4")
+            canvas.text(self.gutter - 18, y + 3.6, milliseconds(time, resolution), 10.5, FAINT, 'text-anchor="end"')
         for sooner, later in self.axis.cut:
             y = (self.axis(sooner) + self.axis(later)) / 2
-            canvas.rect(_GUTTER - 15, y - 5, 10, 10, "#ffffff")
+            x = self.gutter - 15
+            canvas.rect(x, y - 5, 10, 10, "#ffffff")
             canvas.add(
-                f'<path d="M{_GUTTER - 15} {y + 1:.1f}q2.5 -5 5 0t5 0M{_GUTTER - 15} {y + 5:.1f}q2.5 -5 5 0t5 0"'
+                f'<path d="M{x} {y + 1:.1f}q2.5 -5 5 0t5 0M{x} {y + 5:.1f}q2.5 -5 5 0t5 0"'
                 f' stroke="{FAINT}" fill="none"',
                 f"{milliseconds(later - sooner, resolution)} ms in which nothing drawn happens",
             )
@@ -273,7 +284,7 @@ class _Drawing:
         x, y = self.columns[point.node], self.axis(point.at)
         hover = f"{point.node} at {milliseconds(point.at, 1e4)} ms: {point.text} {point.detail}".strip()
         if point.kind == "violation":
-            self.canvas.line(_GUTTER - 12, y, self.canvas.width - 14, y, RED, 1.6, 'stroke-dasharray="6 4"')
+            self.canvas.line(self.gutter - 12, y, self.canvas.width - 14, y, RED, 1.6, 'stroke-dasharray="6 4"')
             self.canvas.add(f'<circle cx="{x:.1f}" cy="{y:.1f}" r="6" fill="{RED}" stroke="#fff"', hover)
             self._label(point.node, y + 14, f"violation: {point.text}", RED, hover, bold=True)
         elif point.kind == "timer":
@@ -320,17 +331,32 @@ class _Drawing:
 
     def _label(self, node: str, y: float, text: str, colour: str, hover: str, *, bold: bool = False) -> None:
         """Beside a node's line, moved down until it is free; left out (but for the pointer) if that is too far."""
+        x = self.columns[node] + 12
+        room = min(self.spacing - (34 if self.label_lines == 1 else 20), self.canvas.width - x - 4)
+        lines = _wrapped(text, room / (1.1 if bold else 1), self.label_lines)
+        below = 7 + _LINE * (len(lines) - 1)
         used = self.taken.setdefault((node, "labels"), [])
         place = y
         for top, bottom in sorted(used):
-            if place + 7 > top and place - 7 < bottom:
+            if place + below > top and place - 7 < bottom:
                 place = bottom + 7
         if place - y > 46 or place > self.bottom + 4:
             return
-        used.append((place - 7, place + 7))
-        x = self.columns[node] + 12
-        text = fit(text, min(self.spacing - 34, self.canvas.width - x - 6), 10.5)
+        used.append((place - 7, place + below))
         if place - y > 3:
             self.canvas.line(self.columns[node] + 4, y, x - 1, place, colour, 0.7)
         style = 'paint-order="stroke" stroke="#fff" stroke-width="4.5" stroke-linejoin="round"'
-        self.canvas.text(x, place + 3.6, text, 10.5, colour, style + (' font-weight="600"' if bold else ""), hover)
+        style += ' font-weight="600"' * bold
+        for at, line in enumerate(lines):
+            self.canvas.text(x, place + 3.6 + _LINE * at, line, 10.5, colour, style, hover)
+
+
+def _wrapped(text: str, room: float, most: int) -> list[str]:
+    """A label in at most so many lines of so many px. What does not fit into a line is cut off."""
+    lines: list[str] = []
+    for word in text.split():
+        if lines and (len(lines) == most or text_width(f"{lines[-1]} {word}", 10.5) <= room):
+            lines[-1] += f" {word}"
+        else:
+            lines.append(word)
+    return [fit(line, room, 10.5) for line in lines]

@@ -252,10 +252,15 @@ def _live(page: Shown, result: SweepResult, row: Row) -> None:
     if (found := live_scene(recording.trace, history, trial)) is None:
         page.missing = f"No diagram: no messages near the violation were recorded. {recording.note}"
         return
-    drawing = scene_svg(found.scene, found.title)
-    page.drawings.append(("Space-time diagram of the messages around it", themed(drawing)))
+    wide, narrow = (scene_svg(found.scene, found.title, narrow=each) for each in (False, True))
+    page.drawings.append(("Space-time diagram of the messages around it", _by_screen(wide, narrow)))
     page.messages = _message_table(found.scene.messages)
     page.recorded = f"{recording.note} They are in the trial's file {messages.STORED}."
+
+
+def _by_screen(wide: str, narrow: str) -> str:
+    """Two forms of a diagram, of which the page shows the one that suits the screen."""
+    return f'<div class="off-phone">{themed(wide)}</div><div class="on-phone">{themed(narrow)}</div>'
 
 
 def _message_table(drawn: Sequence[Message]) -> Table:
@@ -360,6 +365,7 @@ def _drawn(page: Shown, trial: Result) -> None:
             page.operations = operation_table(record.history, rows)
         _emitted(page, events_of(record), replayed)
         if diagram:
-            page.drawings.append(("Space-time diagram of the window around it", themed(diagram)))
+            narrow = space_time_svg(record, replayed, narrow=True)
+            page.drawings.append(("Space-time diagram of the window around it", _by_screen(diagram, narrow)))
     except Exception as error:
         page.missing = f"The diagram could not be drawn: {type(error).__name__}: {error}"

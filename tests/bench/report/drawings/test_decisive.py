@@ -19,7 +19,8 @@ def election(at: int, winner: str, term: int) -> list[TraceEvent]:
 def test_of_two_leaders_in_a_term_both_elections_stand_out_however_small_the_diagram() -> None:
     others = [event for at in range(20, 80, 2) for event in election(at, "n3", at)]
     broken = TraceEvent(91, "violation", "n2", "", "election_safety", -1, "n3 and n2 were both leader in term 7")
-    trace = [*election(10, "n3", 7), *others, *election(90, "n2", 7), broken]
+    earlier = TraceEvent(11, "violation", "n3", "", "an audit", -1, "n3 did not store its vote")
+    trace = [*election(10, "n3", 7), earlier, *others, *election(90, "n2", 7), broken]
     scene = build_scene(trace, 91, None, ["n1", "n2", "n3"], (), None, (), 12)
     assert [each.id for each in scene.decisive if isinstance(each, Message)] == [10, 90]
     assert sorted(each.at for each in scene.decisive if isinstance(each, Point)) == [11, 91]
