@@ -94,7 +94,7 @@ def clean(tab: Page, file: Path, fragment: str = "") -> None:
         if medium == "screen":
             assert tab.run("document.documentElement.scrollWidth") <= width
         if width == PHONE:
-            assert set(tab.run(SIDEWAYS)) <= {"diagram", "picture"}, "a table scrolls sideways"
+            assert set(tab.run(SIDEWAYS)) <= {"diagram", "picture", "picture wide"}, "a table scrolls sideways"
             assert tab.run(SMALLEST_TEXT) >= 7.5, "a drawing was scaled down too far"
 
 
@@ -278,7 +278,12 @@ def test_a_table_is_filtered_by_choice_and_by_words(tab: Page, sweep_page: Path)
         }})()""")
 
     labels = "document.querySelectorAll('[data-for=table-cells] label')"
-    assert tab.run(f"[...{labels}].map(l => l.firstChild.data.trim())") == ["nodes", "rtt", "world"]
+    assert tab.run(f"[...{labels}].map(l => l.firstChild.data.trim())") == [
+        "nodes",
+        "rtt",
+        "world",
+        "failures survived",
+    ]
     choose(0, "3")
     three = tab.run(SHOWN)
     assert 0 < three < every
@@ -423,7 +428,7 @@ def test_the_index_and_what_is_served(tab: Page, sweep_page: Path, trial_page: P
             assert all(each.startswith(server.address().partition("?")[0]) for each in asked)
         assert tab.run("document.querySelector('#violation-1').offsetHeight > 0")
         tab.open(server.address("sweep/"))
-        assert tab.run("document.querySelectorAll('[data-for=table-cells] select').length") == 3, "its script runs"
+        assert tab.run("document.querySelectorAll('[data-for=table-cells] select').length") == 4, "its script runs"
         tab.open(server.address())
         links = "[...document.querySelectorAll('.runs .what a')].map(a => a.getAttribute('href')).sort()"
         assert tab.run(links) == [
@@ -457,7 +462,7 @@ def test_a_script_in_the_files_of_a_run_does_not_run(tab: Page, sweep_page: Path
             tab.open(server.address(f"{name}/"))
             assert tab.run("document.title") == "Which is <better>?"
             assert any("Content Security Policy" in each for each in tab.seen.complaints)
-            assert tab.run("document.querySelectorAll('[data-for=table-cells] select').length") == 3
+            assert tab.run("document.querySelectorAll('[data-for=table-cells] select').length") == 4
 
 
 def test_a_wide_table_does_not_squeeze_its_plot(tab: Page, sweep_page: Path) -> None:
