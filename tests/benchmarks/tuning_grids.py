@@ -8,6 +8,7 @@ from __future__ import annotations
 import math
 from collections.abc import Sequence
 from dataclasses import replace
+from pathlib import Path
 from random import Random
 from statistics import fmean
 
@@ -40,6 +41,7 @@ STUDIES = {
         fault=["pause leader at 300ms for 200ms", "crash leader at 1s"],
         want="no needless elections, then outage",
         latency=LATENCY,
+        invariants=False,
     ),
     "phi": Study.of(
         "heartbeat",
@@ -51,6 +53,7 @@ STUDIES = {
         fault=["pause n2 at 2s for 500ms", "crash n3 at 4s"],
         want="no mistakes, then detection",
         latency=LATENCY,
+        invariants=False,
     ),
     "vnodes": Study.of(
         "ring",
@@ -61,6 +64,38 @@ STUDIES = {
         duration=0.5,
         want="busiest_node_share <= 30%, then fewest vnodes",
         latency=LATENCY,
+        invariants=False,
+    ),
+    # The sampler was not developed on the following ones.
+    "zab": Study.of(
+        "zab",
+        {"timeout_s": ("30ms", "1s")},
+        rate=50,
+        arrival="constant",
+        duration=4,
+        fault=["pause leader at 600ms for 120ms", "crash leader at 1500ms"],
+        want="no needless elections, then outage",
+        latency="lognormal(10ms,1)",
+        invariants=False,
+    ),
+    "visibility": Study.of(
+        "jobs",
+        {"visibility_s": ("30ms", "2s")},
+        rate=20,
+        duration=3,
+        want="no harm, then shortest visibility",
+        latency=LATENCY,
+        invariants=False,
+    ),
+    "polling": Study.of(
+        "setnx",
+        {"poll_s": ("2ms", "500ms"), "work_s": "5ms"},
+        rate=20,
+        keys=1,
+        duration=4,
+        want="p90 <= 100ms, then longest poll",
+        latency=LATENCY,
+        invariants=False,
     ),
 }
 
@@ -68,13 +103,19 @@ STUDIES = {
 class Grid:
     """Simulated trials of values all over the one range of a study."""
 
-    def __init__(self, study: Study, seeds: int) -> None:
+    def __init__(self, study: Study, seeds: int, cache: Path | None = None) -> None:
+        """``cache`` is a file that stores the trials for the next run."""
         ((self.name, each),) = study.parameters.items()
         self.values = round_values(each)
-        self.trials = [
-            [_measured(study, {self.name: own}, at * seeds + seed + 1) for seed in range(seeds)]
-            for at, own in enumerate(self.values)
-        ]
+        if cache is not None and cache.is_file():
+            self.trials = msgspec.json.decode(cache.read_bytes(), type=list[list[Measurement]])
+        else:
+            self.trials = [
+                [_measured(study, {self.name: own}, at * seeds + seed + 1) for seed in range(seeds)]
+                for at, own in enumerate(self.values)
+            ]
+            if cache is not None:
+                cache.write_bytes(msgspec.json.encode(self.trials))
         self._judge(study)
 
     def _judge(self, study: Study) -> None:
@@ -129,7 +170,7 @@ def _measured(study: Study, point: dict[str, float], seed: int) -> Measurement:
 def main(names: tuple[str, ...], seeds: int, studies: int) -> None:
     print(HEADING)
     for name in names or STUDIES:
-        grid = Grid(resolve(STUDIES[name], TuneOptions(settings=["--no-invariants"], runtime="sim")), seeds)
+        grid = Grid(resolve(STUDIES[name], TuneOptions(runtime="sim")), seeds)
         for sampler in ("tpe", "fit"):
             study = resolve(STUDIES[name], TuneOptions(sampler=sampler))
             found = [grid.outcome(grid.drawn(study, 101 + number)) for number in range(studies)]
