@@ -7,7 +7,7 @@ STAMP := $(VENV)/.installed
 # Tests start hundreds of processes, each of which would compile the whole package anew.
 unexport PYTHONDONTWRITEBYTECODE
 
-.PHONY: setup no-python demo test test-all test-rest live pure slow-list lint results renew performance docs long near bench lowest clean
+.PHONY: setup no-python demo test test-all test-rest live pure slow-list lint results renew performance docs long near bench lowest newest clean
 
 setup: $(STAMP)
 
@@ -115,6 +115,16 @@ lowest: setup
 	$(BIN)/uv venv --quiet --clear --python $(BIN)/python $(LOWEST)
 	$(BIN)/uv pip install --quiet --python $(LOWEST)/bin/python --resolution lowest-direct -e ".[dev]"
 	$(LOWEST)/bin/python -m pytest -n auto --dist worksteal -m "not live and not alone and not long"
+
+# The quick tests, with the newest Python that pyproject.toml admits and the newest release of every dependency.
+# uv takes that Python from PATH, or else downloads it.
+NEWEST := build/newest
+NEWEST_PYTHON ?= 3.14
+newest: setup
+	$(BIN)/python -m pip install --quiet --disable-pip-version-check uv
+	$(BIN)/uv venv --quiet --clear --python $(NEWEST_PYTHON) $(NEWEST)
+	$(BIN)/uv pip install --quiet --python $(NEWEST)/bin/python --upgrade -e ".[dev]"
+	$(NEWEST)/bin/python -m pytest $(PARALLEL) --quick
 
 clean:
 	rm -rf $(VENV) runs build *.egg-info

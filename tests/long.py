@@ -71,6 +71,7 @@ PARTS = (
     Part("checkers", (*AT_ONCE, "tests/bench/checkers"), background=True),
     Part("harness", (*AT_ONCE, "tests", *(f"--ignore=tests/{folder}" for folder in OWN_PARTS))),
     Part("pages", (*AT_ONCE, "tests/docs", "tests/experiments")),
+    Part("newest", ("--assume-old=setup", "newest"), program="make"),
     Part("alone", ("-m", "alone")),
     Part("speed", ("--benchmark-enable", "--benchmark-quiet", "-m", "not alone", "tests/benchmarks")),
 )

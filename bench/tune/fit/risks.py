@@ -31,6 +31,8 @@ ACCIDENT = 0.003
 """The share of trials in which an event occurs or stays away whatever the setting is."""
 STRAIGHT = 4
 """The weight of a parameter against its square. An event is taken to lie on one side unless the trials disagree."""
+EVIDENCE = 100.0
+"""The weight of a trial against the regression's penalty. Releases of scikit-learn name the penalty differently."""
 FAR = 8
 """A metric that is more than this factor away from its bound is fitted as if it were not. That flattens a cliff."""
 BAND = np.array([0.05, 0.5, 0.95])
@@ -69,7 +71,8 @@ class Event:
         self._everywhere = bool(broken.all())
         if self._everywhere:
             return
-        self._order = LogisticRegression(C=100, solver="newton-cholesky").fit(_terms(self._places), broken)
+        self._order = LogisticRegression(solver="newton-cholesky")
+        self._order.fit(_terms(self._places), broken, sample_weight=np.full(len(broken), EVIDENCE))
         scores = self._order.decision_function(_terms(self._places))
         self._lowest, self._span = scores.min(), max(np.ptp(scores), 1e-3)
         shares = ACCIDENT + (1 - 2 * ACCIDENT) * _shares((scores - self._lowest) / self._span)
