@@ -97,7 +97,7 @@ def judged(given: Situation, best: Timers | None) -> Judgement:
         given.deposing(now),
         Risk(outage, not given.prompt(now), input=key),
     ]
-    setting = now.named + " in force" * bool(given.adjusted)
+    setting = now.named + " (what Patroni makes of your values)" * bool(given.adjusted)
     steps, changes = [], dict(best.typed) if best and best != now else {}
     if lag.blocks:
         setting = f"a lag of {inputs.size_text(lag.lacks)}"

@@ -13,6 +13,7 @@ import pytest
 
 import bench
 from bench.advisor.questions import Decision, Trials, catalog, wording
+from bench.advisor.questions.decisions import gossip
 from bench.advisor.questions.rounding import rounded_down
 from bench.advisor.questions.situation import read
 from bench.advisor.questions.subjects import flap_causes, flapping, membership
@@ -63,7 +64,8 @@ def test_the_timeout_changes_only_if_round_trips_exceed_it() -> None:
     settings = script("failure-detection/ask_gossip").settings
     for network, timeout_s in (("100ms", 0.5), ("700ms", 1.5)):
         _, others = settings(situation(f"network={network}"))
-        assert {dict(each.cell["params"])["probe_timeout_s"] for each in others} == {timeout_s}
+        timers = [dict(each.cell["params"]) for each in others]
+        assert {each["probe_timeout_s"] for each in timers if each["probe_interval_s"] >= 1} == {timeout_s}
 
 
 def test_probes_that_cannot_be_answered_in_time_are_not_simulated(tmp_path: Path) -> None:
@@ -181,3 +183,10 @@ def test_unexplained_flaps_get_a_limit_and_steps_but_no_setting(typed: str, begi
 def test_flaps_that_the_inputs_explain_get_a_setting(typed: str, begins: str, tmp_path: Path) -> None:
     found = decided(f"members=3 flaps-seen=yes {typed}", tmp_path)
     assert found.recommendation.startswith(begins) and "gossip_lan" in found.configuration[0].lines[0]
+
+
+def test_a_quick_detection_gets_a_shorter_interval_if_the_network_allows_it() -> None:
+    def quickest_s(typed: str) -> float:
+        return min(each.model.detection_s for each in gossip.settings(situation(typed))[1])
+
+    assert quickest_s("members=10") < 1 < 3 < quickest_s("members=10 network=400ms")

@@ -28,6 +28,8 @@ NAMES = {"consul": "Consul", "serf": "serf", "memberlist": "memberlist"}
 MULTIPLIERS = (3, 4, 5, 6, 7, 8, 10, 12)
 """Below 3 memberlist waits for no confirmation of a suspicion, so that one slow agent can declare others dead."""
 INTERVALS_S = (1.0, 2.0, 3.0, 5.0, 10.0, 20.0)
+SHORT_INTERVALS_S = (0.5, 0.3, 0.2, 0.1)
+"""They cost more messages and need a shorter timeout too, so they come last."""
 SIMULATED, SIMULATED_IF_SLOW, STALLED = 64, 16, 4
 """Members of a trial; the same if probes time out all the time, which costs more; how many of them stall."""
 DEFAULT_STALLS = "..5s"
@@ -169,7 +171,10 @@ def settings(given: Situation) -> tuple[Setting, list[Setting]]:
     multipliers = sorted({*MULTIPLIERS, given.suspicion_mult})
     if present.fault:  # a slow network is no reason for a lower multiplier
         multipliers.sort(key=lambda each: each < given.suspicion_mult)
-    return present, [of_keys(given, each, timeout_s, mult) for each in intervals for mult in multipliers]
+    shorter = [each for each in SHORT_INTERVALS_S if 2 * given.network.longest_s <= each < given.probe_interval]
+    timers = [(each, timeout_s) for each in intervals]
+    timers += [(each, min(timeout_s, each / 2)) for each in shorter]  # as by default, indirect probes get one half
+    return present, [of_keys(given, *each, mult) for each in timers for mult in multipliers]
 
 
 def unexplained(given: Situation, present: Setting) -> bool:
