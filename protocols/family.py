@@ -196,6 +196,8 @@ class Family:
         check_size: (server config, servers). It raises if they cannot be so many, once ``validate`` has passed.
         aliases: further names of parameters, each with the field that it sets. One sweep then reaches the same timer in
             protocols whose papers name it differently.
+        numbers: (server config, client config, servers) -> the number that each parameter with a named value, such as
+            QUORUM, stands for. A study then finds the default in a range of numbers.
         background: parameters in seconds that no client ever waits for, such as how long a key is retained. The time
             allowed for liveness and the clients' timeouts are derived from all others whose names end in ``_s``.
         kind: of the workload that its clients are given unless another is asked for (:mod:`bench.workload`).
@@ -314,6 +316,7 @@ class Family:
     default_nodes: Callable[[Any], int] = lambda config: 3
     check_size: Callable[[Any, int], object] | None = None
     aliases: Mapping[str, str] = field(default_factory=dict)
+    numbers: Callable[[Any, Any, int], Mapping[str, int]] | None = None
     background: tuple[str, ...] = ()
 
     # The workloads that it serves, and what it promises of their histories.

@@ -52,7 +52,9 @@ class TuneOptions(Running):
         unset=False,
     )
     budget_s: float | None = option(
-        SIZE, Seconds(), "Total time after which --decide stops. The search and --confirm always finish.",
+        SIZE, Seconds(),
+        "Total time after which --decide stops, and no further finalist replaces one that failed. The search and its "
+        "first finalists always finish.",
         default="600",
     )
     live: int | None = option(

@@ -17,7 +17,7 @@ from ..errors import UsageError
 from ..results.decision import Risk
 from ..results.grid import axis_title
 from ..subject import subject_of
-from ..trial import Result, claims
+from ..trial import Result, Trial, claims
 from .cells import Group
 
 STALE = "stale_reads"
@@ -96,15 +96,26 @@ def harm_promises(trials: Sequence[Result]) -> dict[str, str]:
     ran = [each for each in trials if each.protocol and each.error is None]
     if not ran or (promises := _promises(Group({}, "", tuple(ran)))) is None:
         return {}
-    trial, family = ran[0].spec, subject_of(ran[0].spec.protocol).family
+    known = all(each.happened is not None for each in ran)
+    found = _after(promises, ran[0].spec, {risk for each in ran for risk in each.happened or ()} if known else None)
+    disproved = {name for each in ran for name in (found if each.verdict == "invalid" else done(each.harm))}
+    return {name: reason for name, reason in found.items() if reason or name not in disproved}
+
+
+def declared_harms(trial: Trial, harms: Iterable[str]) -> dict[str, str]:
+    """As :func:`harm_promises`, for these harms and a trial that has not run, if nothing happens in it."""
+    promises = _promises_of(trial, frozenset(harms))
+    return {} if promises is None else _after(promises, trial, set())
+
+
+def _after(promises: _Promises, trial: Trial, happened: set[str] | None) -> dict[str, str]:
+    family = subject_of(trial.protocol).family
     allowed = at_risk = claims.allowed(trial, family)
-    if all(each.happened is not None for each in ran):
-        happened = {risk for each in ran for risk in each.happened or ()}
+    if happened is not None:
         allowed = claims.allowed(trial, family, happened)
         at_risk = claims.allowed(trial, family, {*happened, FAILOVER, *family.risky_marks})
     excluded = {*promises.excludes, *(name for name in promises.allows if not at_risk.get(name))}
-    disproved = {name for each in ran for name in (excluded if each.verdict == "invalid" else done(each.harm))}
-    found = dict.fromkeys(sorted(excluded - disproved), "")
+    found = dict.fromkeys(sorted(excluded), "")
     return found | {name: allowed[name] for name in promises.allows if allowed.get(name)}
 
 
@@ -153,7 +164,10 @@ def _weaker(setting: Group, rivals: Iterable[Group]) -> Risk | None:
 def _promises(group: Group) -> _Promises | None:
     if not group.trials or not group.trials[0].protocol:
         return None
-    trial = group.trials[0].spec
+    return _promises_of(group.trials[0].spec, frozenset(name for each in group.trials for name in each.harm))
+
+
+def _promises_of(trial: Trial, measured: frozenset[str]) -> _Promises | None:
     try:
         family = subject_of(trial.protocol).family
         promised, reads = claims.promised(trial, family), claims.reads(trial, family)
@@ -162,7 +176,6 @@ def _promises(group: Group) -> _Promises | None:
     except UsageError:  # a stored run may have a protocol or a parameter that is not installed
         return None
     models = tuple(dict.fromkeys(part for each in promised for part in _parts(each)))
-    measured = frozenset(name for each in group.trials for name in each.harm)
     if lattice.LINEARIZABLE in models:
         return _Promises(models, {}, measured, crashes)
     allows = {name: _first_allowed(name, by_event) for name in by_event[-1] if name in measured}

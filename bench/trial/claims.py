@@ -109,6 +109,11 @@ def reads(trial: Trial, family: Family) -> Reads:
     return family.reads(*_configs(trial, family), trial.nodes)
 
 
+def numbers(trial: Trial, family: Family) -> Mapping[str, int]:
+    """See :attr:`protocols.family.Family.numbers`."""
+    return {} if family.numbers is None else family.numbers(*_configs(trial, family), trial.nodes)
+
+
 def measures(trial: Trial, family: Family) -> tuple[str, ...]:
     """See :attr:`protocols.family.Family.measures`."""
     return () if family.measures is None else family.measures(_configs(trial, family)[0])

@@ -16,20 +16,22 @@ from ..report.sentences import wording
 from ..report.sentences.phrases import outcome_noun, outcome_text
 from ..report.tables.model import number_text, seconds_text
 from ..results.decision import Judgement
+from ..results.grid import axis_title
 from ..results.harmed import UNCHECKED, harm_in
 from ..stats.contest import DECIDED, EQUAL, UNDECIDED
 from ..stats.intervals import LEVEL
+from ..stats.rare import at_most
 from ..stats.significance import exceeds
 from ..stats.wording import quoted
 from ..summary import Group
-from ..summary.metrics import cost, stalled
+from ..summary.metrics import cost, measure, stalled
 from ..units import listed as in_a_list
 from ..units import plural
 from . import metrics
 from .conditions import by_condition, under
 from .confirming import NOT_HELD, OUTSIDE, Again, Contest, apart
 from .declarations import Objective, Point, Searched
-from .goals import labels_of
+from .goals import labels_of, name_of
 from .log import harm_of
 from .outcome import Comparison, Estimate, Finalist, Kept, StudyResult, interval_name
 from .search import excess
@@ -125,7 +127,8 @@ def answer(contest: Contest, found: Sequence[Finalist]) -> tuple[tuple[str, ...]
         lines.append(f"{best.void} of its {best.trials} fresh trials were void: its metrics leave them out.")
     lines += map(Doubt, _doubts(best, labels_of(study), contest.unresolved[contest.winner]))
     if study.trial is not None:
-        lines += map(Doubt, _no_margin(best, study))
+        lines += map(Doubt, _no_margin(contest.rows[contest.winner], best, study))
+    lines += _own_bounds(study)
     if passed := [_named(each) for each in found if each.passed_over]:
         more = f" and {len(passed) - 2} more" * (len(passed) > 2)
         named = "; ".join(passed[:2]) + more
@@ -257,18 +260,44 @@ def _doubts(best: Finalist, labels: Mapping[str, str], unresolved: Collection[st
     return lines
 
 
-def _no_margin(best: Finalist, study: Study) -> list[str]:
+def _no_margin(row: Again, best: Finalist, study: Study) -> list[str]:
     """A search that closes in on a bound may end just beyond it, and a handful of trials need not show that."""
     strict = [each.name for each in study.constraints if not (each.tolerated or each.seen or each.computed)]
     if not strict:
         return []
     kept = min((best.constraints[name] for name in strict), key=lambda each: each.trials)
+    observed = _observed(row, study)
     if kept.share.bounds[1] <= NO_MARGIN:
-        return []
+        return observed
     return [
         f"{UNSETTLED} the recommended setting met its bounds in {plural(kept.trials, 'trial')}. With so few trials, it "
-        f"may still miss them in up to {kept.share.bounds[1]:.0%} of runs. Leave a margin, or raise --confirm."
+        f"may still miss them in up to {kept.share.bounds[1]:.0%} of runs. Leave a margin, or raise --confirm.",
+        *observed,
     ]
+
+
+def _observed(row: Again, study: Study) -> list[str]:
+    """Return how often an event may still occur by itself, if the goal forbids it and no trial had one."""
+    events = [each for each in study.bounds if not each.limit and not each.more and each.key not in study.rates]
+    columns = {name_of(each): each.key for each in events}
+    counted = [
+        columns[each.name]
+        for each in study.constraints
+        if each.name in columns and isinstance(each.figure, str) and measure(each.figure).always
+    ]
+    observed_s = min(sum(each.duration_s for each in metrics.results(part)) for part in by_condition(row.found))
+    if not counted or not observed_s:
+        return []
+    most = number_text(at_most(observed_s / 3600))
+    names = in_a_list([*map(axis_title, counted)])
+    return [f"Its trials cover {seconds_text(observed_s)}, which cannot rule out up to {most} {names} per hour."]
+
+
+def _own_bounds(study: Study) -> list[str]:
+    """Return the constraints of a script that apply beside the user's goal, who may not know of them."""
+    given = {name_of(each) for each in study.bounds}
+    own = [quoted(each.name) for each in study.constraints if each.name not in given]
+    return [f"Beside your goal, the script rules out {in_a_list(own)}."] * bool(own and study.want)
 
 
 def _enough(tolerated: float) -> int:
@@ -277,6 +306,8 @@ def _enough(tolerated: float) -> int:
 
 
 def _how(kept: Kept) -> str:
+    if kept.pooled:
+        return f"over {plural(kept.trials, 'trial')} together"
     return "by calculation" if kept.computed else f"in {kept.broken} of {plural(kept.trials, 'trial')}"
 
 
@@ -336,7 +367,7 @@ def _none(contest: Contest, found: Sequence[Finalist]) -> tuple[str, ...]:
         lines = ["Undecided: every candidate is ruled out so far, but more trials may clear one."]
     for row, each in zip(contest.rows, found, strict=True):
         lines.append(_sentence(f"{_named(each)} {in_a_list(_faults(row, each, study)) or 'had too few results'}"))
-    return tuple(lines)
+    return (*lines, *_own_bounds(study))
 
 
 def _sentence(text: str) -> str:

@@ -29,7 +29,7 @@ from ..sweep.phases import stopped_before_report
 from ..sweep.preparing import new_folder, typed_name
 from ..sweep.race import BUDGET_S
 from ..units import listed, plural, were
-from . import advice, feasibility, racing, stability, steps
+from . import advice, ends, feasibility, promised, racing, stability, steps
 from .confirming import Again, Contest
 from .declarations import Searched
 from .described import settled_by
@@ -49,6 +49,33 @@ from .study import Study
 from .sustained import Sustaining
 from .system_limits import to_paste
 from .width import Generations
+
+
+class _Finals:
+    """Measures finalists, and says whether there is time to replace one that failed.
+
+    Args:
+        ends: when the budget is spent, on the monotonic clock. With None, the default budget begins once the first
+            finalists have been measured, because a live search alone may take longer.
+    """
+
+    def __init__(self, measuring: Measuring, progress: Progress, ends: float | None) -> None:
+        self._measuring, self._progress, self._ends = measuring, progress, ends
+        self._who = "the best candidates and the defaults again"
+        self.cut_short = False
+
+    def measure(self, wanted: Sequence[Wanted]) -> list[Measurement]:
+        """Run these fresh trials as a phase of their own."""
+        seeds = plural(self._measuring.study.confirm, "fresh seed")
+        self._progress.phase(f"measuring {self._who} on {seeds}", self._measuring.unknown(wanted))
+        self._who = "the next candidate"
+        return self._measuring.measure(wanted)
+
+    def goes_on(self) -> bool:
+        """Whether a further finalist may be measured."""
+        self._ends = self._ends or time.monotonic() + BUDGET_S
+        self.cut_short = time.monotonic() >= self._ends
+        return not self.cut_short
 
 
 class Tuning:
@@ -166,12 +193,11 @@ class Tuning:
         sizes = self.header.generations if measuring.log.of_version(measuring.identity) else ()
         generations = Generations(study, measuring.room, sizes, self._begin_generation)
 
-        def confirm(wanted: Sequence[Wanted]) -> list[Measurement]:
-            text = f"measuring the best candidates and the defaults again on {plural(study.confirm, 'fresh seed')}"
-            progress.phase(text, measuring.unknown(wanted))
-            return measuring.measure(wanted)
-
-        sampled = sample(study, measuring.measure, confirm, progress.told, generations, measuring.run_ahead)
+        budget_s = self.options.budget_s
+        finals = _Finals(measuring, progress, None if budget_s is None else self.began + budget_s)
+        sampled = sample(
+            study, measuring.measure, finals.measure, progress.told, generations, measuring.run_ahead, finals.goes_on
+        )
         found, rows = sampled.search, sampled.finalists
         longer = Sustaining(study, measuring.measure, progress.phase)
         rows = longer.confirmed(rows, len(found.candidates))
@@ -186,6 +212,10 @@ class Tuning:
         lead += feasibility.left_open(contest)
         curves, margins = sampled.around(contest, longer.failures)
         (lead if len(margins) == 1 else rest).extend(margins)
+        lead += [*ends.told(contest), *promised.told(study)]
+        lead += [
+            "The budget was spent before the next candidate could be confirmed: raise --budget."
+        ] * finals.cut_short
         comparisons = advice.compare(rows, finalists, best, study, contest.judgement)
         if best is None:
             lead, rest = [*lead, *rest], []

@@ -10,6 +10,8 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
 
+import msgspec
+
 from ..results.decision import Difference, Judgement
 from ..stats.contest import EQUAL, Entry, Standing, best_of
 from ..stats.decision import ANSWER, Frequency
@@ -34,6 +36,8 @@ from .tie_break import safest
 from .unresolved import best_in_doubt, finding_of, open_constraints
 
 Measure = Callable[[Sequence[Wanted]], list[Measurement]]
+GoesOn = Callable[[], bool]
+"""Is asked before a further finalist is measured, and returns whether the budget allows that."""
 
 NOT_HELD = "a longer trial"
 """What rules out a finalist whose rate was not sustained."""
@@ -76,13 +80,33 @@ class Again:
         return [metrics.estimate(self.found, each) for each in study.objectives]
 
 
-def again(study: Study, search: Search, measure: Measure, more: Sequence[Candidate] = ()) -> list[Again]:
-    """Measure the finalists, ``more`` and every default on fresh seeds."""
-    rows = defaults_of(study, search)
-    for candidate in [*finalists(search, study), *more, *best_in_doubt(search, study)]:
-        if not any(same_setting(candidate.point, row.point, study) for row in rows):
+def again(
+    study: Study, search: Search, measure: Measure, more: Sequence[Candidate] = (), goes_on: GoesOn = lambda: True
+) -> list[Again]:
+    """Measure the finalists, ``more`` and every default on fresh seeds. While all finalists fail, the next follows."""
+    rows, best = defaults_of(study, search), finalists(search, study)
+    for candidate in [*best, *more, *best_in_doubt(search, study)]:
+        if not _among(candidate.point, rows, study):
             rows.append(Again(f"#{candidate.number}", candidate, candidate.point, ()))
-    return on_fresh_seeds(rows, study, measure)
+    rows = on_fresh_seeds(rows, study, measure)
+    # A default or a safe reserve that passes does not end this, because a better candidate may pass too.
+    while not _any_passed(best, rows, study):
+        left = [each for each in search.candidates if each.feasible and not _among(each.point, rows, study)]
+        best = [each for each in finalists(Search(left), study) if each.feasible]
+        best = best if len(study.objectives) > 1 else best[:1]
+        if not best or not goes_on():
+            break
+        rows += on_fresh_seeds([Again(f"#{each.number}", each, each.point, ()) for each in best], study, measure)
+    return rows
+
+
+def _any_passed(candidates: Sequence[Candidate], rows: Sequence[Again], study: Study) -> bool:
+    passed = [rows[at] for at in Contest(rows, study).feasible]
+    return any(_among(each.point, passed, study) for each in candidates)
+
+
+def _among(point: Point, rows: Sequence[Again], study: Study) -> bool:
+    return any(same_setting(point, row.point, study) for row in rows)
 
 
 def defaults_of(study: Study, search: Search) -> list[Again]:
@@ -111,7 +135,9 @@ def kept(found: Sequence[Measurement], study: Study, earlier: Sequence[Measureme
         findings = (finding_of(part, each) for part in by_condition(found))
         passes = all(finding.passes for finding in findings if finding)
         flags = broken_flags(hardest(trials, each), each)
-        fared[each.name] = _kept(flags, each.tolerated, computed=each.computed is not None, passes=passes)
+        own = _kept(flags, each.tolerated, computed=each.computed is not None, passes=passes)
+        pooled = each.seen is not None and not metrics.harmed(trials, each)
+        fared[each.name] = msgspec.structs.replace(own, pooled=pooled)
     return fared
 
 
@@ -160,6 +186,7 @@ class Contest:
         bad = metrics.aside([metrics.outcomes(row.every, study) for row in rows], admitted)
         for at, row in enumerate(rows):  # the candidate that rules a harm out need not be a finalist
             risks = [name for name in RISKS.values() if row.candidate and name in row.candidate.aside]
+            risks += [RISKS[harm] for harm in [study.allowed_harm(row.point)] if harm]
             bad[at] = tuple(dict.fromkeys([*risks, *bad[at]]))
         self.aside = [
             bad[at] + (NOT_HELD,) * (row.held is False) + (OUTSIDE,) * outside[at] for at, row in enumerate(rows)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
@@ -36,12 +36,36 @@ class Whole:
 
 @dataclass(frozen=True)
 class Choice:
-    """One of some values: words, numbers or truth values, in no order."""
+    """One of some values: words, numbers or truth values. Three or more numbers are ordered, like those of a range."""
 
     values: tuple[Any, ...]
 
 
 Range = Real | Whole | Choice
+WIDE = 5
+"""A range whose ends differ by this factor or more is searched on a logarithmic scale."""
+
+
+def is_wide(low: float, high: float) -> bool:
+    """Whether a range with these ends is searched on a logarithmic scale."""
+    return low > 0 and high >= WIDE * low
+
+
+def scale_of(each: Range) -> Real | Whole | None:
+    """The range along which a parameter's values lie; None if they have no order."""
+    if not isinstance(each, Choice):
+        return each
+    if len(each.values) < 3 or not all(type(value) in (int, float) for value in each.values):
+        return None
+    low, high = min(each.values), max(each.values)
+    return Real(low, high, log=is_wide(low, high)) if low < high else None
+
+
+def extremes_of(each: Range) -> Sequence[Any]:
+    """The ends of a range or of ordered values, or else all values."""
+    if isinstance(each, Choice) and scale_of(each) is None:
+        return each.values
+    return (min(each.values), max(each.values)) if isinstance(each, Choice) else (each.low, each.high)
 
 
 # --- what is wanted -------------------------------------------------------------------------------------------------

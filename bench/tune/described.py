@@ -31,22 +31,22 @@ from ..subject import subject_of
 from ..summary.metrics import column_of
 from ..trial import Trial
 from ..trial.capacity import MAX, RATE
-from ..trial.claims import stated
+from ..trial.claims import numbers, stated
 from ..trial.params import default_of
-from ..units import UnitMissing, seconds
+from ..units import UnitMissing, listed, seconds
 from . import metrics
-from .declarations import Choice, Default, Objective, Point, Range, Real, Whole
+from .declarations import Choice, Default, Objective, Point, Range, Real, Whole, extremes_of, is_wide, scale_of
 from .outcome import StudyResult
 from .runtimes import corners, sized_for_live
 from .study import Study
 
 NODES = "nodes"
-WIDE = 5
-"""A range whose ends differ by this factor or more is searched on a logarithmic scale."""
 MOST_FITTED = 4
 """The sampler ``fit`` is the default for up to so many numeric ranges. It has not been tested with more."""
 CHEAP, MORE_SEEDS = 3_000, 60
 """If no simulated trial has more requests times nodes than the first number, a goal is confirmed on the second."""
+FEWEST_FRESH = 10
+"""With ``--seeds``, a simulated finalist gets twice as many fresh seeds, and at least so many."""
 SIZES = ("candidates", "confirm", "sampler", "seed")
 """What a script says about these becomes a field of its study, which gives way to how a folder was begun."""
 
@@ -112,7 +112,7 @@ def _built(shell: Study, spec: Spec[TuneOptions], sampler: Sampler | None) -> St
     conditions = _conditions(experiment)
     ranges, fixed = _axes(experiment)
     study = _with_trials(shell, experiment, ranges, fixed)
-    numeric = sum(not isinstance(each, Choice) for each in ranges.values())
+    numeric = sum(scale_of(each) is not None for each in ranges.values())
     study = replace(
         study,
         objectives=_objectives(experiment, {**fixed, **(conditions or [{}])[0]}),
@@ -132,6 +132,8 @@ def _built(shell: Study, spec: Spec[TuneOptions], sampler: Sampler | None) -> St
         # A compromise has a finalist for each objective too, so each of them gets fewer trials.
         return sized_for_live(study if asked.want or len(study.objectives) == 1 else replace(study, confirm=5))
     study = replace(study, generation=2) if study.fitted else study
+    if asked.seeds is not None:  # who asks for few seeds wants a quick study
+        return replace(study, confirm=min(MORE_SEEDS, max(FEWEST_FRESH, 2 * asked.seeds)))
     return replace(study, confirm=MORE_SEEDS) if asked.want and all(map(_cheap, extremes)) else study
 
 
@@ -272,7 +274,7 @@ def _fault_range(name: str, axis: Axis) -> dict[str, Range]:
         example = f"{name}=100ms..2s"
         raise UsageError(f"{name}={axis.text(name)} is not a range of two numbers or two times, such as {example}")
     low, high = map(float, values)
-    return {stored: Real(low, high, log=_is_wide(low, high))}
+    return {stored: Real(low, high, log=is_wide(low, high))}
 
 
 def _range(experiment: Experiment, name: str, axis: Axis) -> dict[str, Range]:
@@ -295,15 +297,14 @@ def _range(experiment: Experiment, name: str, axis: Axis) -> dict[str, Range]:
             f"{name}={axis.text(name)} is not a range of two numbers: write {name}=LOW..HIGH or {name}=A,B,C"
         )
     kind = Whole if isinstance(low, int) and isinstance(high, int) else Real
-    return {name: kind(low, high, log=_is_wide(low, high))}
+    return {name: kind(low, high, log=is_wide(low, high))}
 
 
 def _check_faults_end(study: Study) -> None:
     """Raise :class:`UsageError` if the load would cut a searched fault short. Any length would then be withstood."""
     assert study.trial is not None
     for name, corner in product(study.placeholders, corners(study)):
-        each = study.parameters[name]
-        values = each.values if isinstance(each, Choice) else (each.low, each.high)
+        values = extremes_of(study.parameters[name])
         for point in study.under_each(corner):
             trials = [study.trial(**point | {name: value}) for value in values]
             ends = [{fault.at + length_of(fault) for fault in trial.faults} for trial in trials]
@@ -313,10 +314,6 @@ def _check_faults_end(study: Study) -> None:
                     f"with the range of {axis_title(name)}, a fault lasts until {seconds(last):g}s, but the load ends "
                     f"at {seconds(duration):g}s: narrow the range, or leave out --duration"
                 )
-
-
-def _is_wide(low: float, high: float) -> bool:
-    return low > 0 and high >= WIDE * low
 
 
 def _cheap(trial: Trial) -> bool:
@@ -355,8 +352,22 @@ def _defaults(experiment: Experiment, ranges: Mapping[str, Range], others: Point
             elif vocabulary.applies(name, protocol):
                 value = default_of(subject_of(protocol).family, name)
                 point[name] = value[0] if isinstance(value, tuple) and not isinstance(point[name], tuple) else value
-        found.append(Default(f"{protocol}'s default", point))
+        found.append(Default(f"{protocol}'s default", point | _as_numbers(experiment, ranges, others, point)))
     return found
+
+
+def _as_numbers(experiment: Experiment, ranges: Mapping[str, Range], others: Point, point: Point) -> Point:
+    """The number for each value of a default that is a name, such as QUORUM, where numbers are searched."""
+    try:
+        trial = trial_at(experiment, others | point)
+        found = numbers(trial, subject_of(trial.protocol).family)
+    except UsageError:  # the study will not admit this default
+        return {}
+    counted = {name: number for name, number in found.items() if isinstance(point.get(name), str)}
+    # The values of a list are text if their parameter also takes names.
+    spelled = {name: str(each) if isinstance(ranges[name], Choice) else each for name, each in counted.items()}
+    offered = [name for name in counted if point[name] in extremes_of(ranges[name])]
+    return {name: each for name, each in spelled.items() if name not in offered}
 
 
 def _default_nodes(experiment: Experiment, point: Point) -> int:
@@ -371,10 +382,21 @@ def _stated(study: Study, experiment: Experiment, fixed: Point, extremes: Sequen
     single = [name for name, value in (fixed | _lowest(study.parameters)).items() if is_number(value)]
     said = [*sentences.lower_ends(experiment, single), *sentences.reach(experiment)]
     said += [f"Every trial had the fault '{each}'." for each in experiment.faults.faults if experiment.faults.grid]
-    said += _derived_defaults(study, experiment)
+    said += [*_derived_defaults(study, experiment), *_switches(experiment)]
     said += sentences.inputs(experiment, dict.fromkeys(experiment.spec.axes, ()))
     assumed = (text for each in extremes for text in stated(each, subject_of(each.protocol).family))
     return [*said, *dict.fromkeys(assumed)]
+
+
+def _switches(experiment: Experiment) -> list[str]:
+    """The mechanisms that are on although the user did not ask for them. Their system may lack one, such as PreVote."""
+    said = []
+    for protocol in experiment.protocols:
+        given = {*experiment.spec.axes, *experiment.spec.across}
+        own = (name for name, each in experiment.vocabulary.parameters.items() if protocol in each)
+        on = [name for name in own if name not in given and default_of(subject_of(protocol).family, name) is True]
+        said += [f"The answer holds for {protocol} with {listed(on)} on, as by default."] * bool(on)
+    return said
 
 
 def _derived_defaults(study: Study, experiment: Experiment) -> list[str]:
@@ -385,5 +407,6 @@ def _derived_defaults(study: Study, experiment: Experiment) -> list[str]:
         for name, value in default.point.items():
             parameter = experiment.vocabulary.parameters.get(name, {}).get(protocol)
             if parameter is not None and not value and not study.inside(_lowest(study.parameters) | {name: value}):
-                said[name] = f"The default of {name} is {parameter.default}: {parameter.doc.rstrip('.')}."
+                what = "derived from other parameters" if value is None else parameter.default
+                said[name] = f"The default of {name} is {what}: {parameter.doc.rstrip('.')}."
     return list(said.values())

@@ -6,8 +6,9 @@ from ..results.grid import show
 from ..spec.study_options import TuneOptions
 from ..sweep.race import BUDGET_S
 from ..units import plural
+from . import promised
 from .conditions import condition_text
-from .declarations import Choice, Range
+from .declarations import Choice, Range, scale_of
 from .described import settled_by
 from .estimate import confirming, told
 from .options import check, resolve, unused_settings
@@ -15,9 +16,13 @@ from .runtimes import corners
 from .study import LONG_S, YOURS, Study, shown_name
 from .sustained import rate_parameter
 
+MOST_LISTED = 12
+
 
 def _within(name: str, range_: Range) -> str:
     """Where a parameter may lie, in words."""
+    if isinstance(range_, Choice) and len(range_.values) > MOST_LISTED and (scale := scale_of(range_)):
+        return f"{len(range_.values):,} values from {show(name, scale.low)} to {show(name, scale.high)}"
     if isinstance(range_, Choice):
         return ", ".join(show(name, value) for value in range_.values)
     return f"{show(name, range_.low)} to {show(name, range_.high)}{', on a logarithmic scale' * range_.log}"
@@ -44,7 +49,7 @@ def dry_run(study: Study, options: TuneOptions) -> None:
         outside = "" if study.inside(default.point) else " (outside the ranges, so it is measured but not searched)"
         name = "default " * (not study.command and default.name != YOURS) + shown_name(default.name)
         print(f"{name}: {study.described(default.point)}{outside}")
-    for line in study.stated:
+    for line in (*study.stated, *promised.told(study)):
         print(line)
     if study.command:
         from ..subject import subject_of
@@ -63,7 +68,7 @@ def dry_run(study: Study, options: TuneOptions) -> None:
     each = "each" + f" under {plural(times, 'condition')}" * bool(study.across)
     most = f"{'at most ' * (len(study.looks) > 1)}{plural(total * study.looks[-1] * times, 'trial')}"
     fresh = f"{again * times:,} on fresh seeds"
-    fresh = f"{fresh}, or more if a finalist fails" if study.fitted else f"at most {fresh}"
+    fresh = f"{'up to ' * (not study.fitted)}{fresh}, or more if a finalist fails"
     print(f"{plural(total, 'candidate')} ({how}), {seeds} {each}: {most}, then {fresh}")
     print(told(study, total, again, options.jobs))
     if options.decide:

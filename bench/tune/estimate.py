@@ -15,7 +15,7 @@ from ..subject import subject_of
 from ..trial import Trial
 from ..units import in_words
 from .choice import aims_of
-from .declarations import Choice
+from .declarations import scale_of
 from .runtimes import corners
 from .starts import starts
 from .study import Study
@@ -63,7 +63,7 @@ def warned(study: Study, jobs: int | None = None) -> str:
 def confirming(study: Study) -> int:
     """The number of trials on fresh seeds. A frugal study may add one safer candidate or runner-up to its finalists."""
     if study.fitted:  # its further finalists run only if the first one fails
-        rivals = any(isinstance(each, Choice) for each in study.parameters.values())
+        rivals = any(scale_of(each) is None for each in study.parameters.values())
         return study.confirm * (len(study.defaults) + rivals + min(study.finalists, len(aims_of(study))))
     finalists = study.finalists + (study.frugal and bool(study.constraints))
     points = study.points

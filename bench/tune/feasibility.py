@@ -12,13 +12,14 @@ from ..report.tables.model import number_text, seconds_text
 from ..stats.rare import MONTH_S, Lengths, Often, longer
 from ..summary import metrics as summary
 from ..summary.goals import MONTH, PERIODS, SHARE, Bound
+from ..summary.outcomes import RISKS
 from ..summary.unresolved import remedy_text
-from ..units import plural
+from ..units import listed, plural
 from . import metrics
 from .advice import value_text
 from .conditions import by_condition
 from .confirming import Again, Contest, apart
-from .declarations import Constraint, Searched
+from .declarations import Constraint, Rate, Searched
 from .goals import key_of, loosened, name_of, rides_out
 from .outcome import Estimate, Finalist
 from .rates import pooled
@@ -202,8 +203,14 @@ def verdict(study: Study, rows: Sequence[Again], best: Finalist | None) -> list[
         return [f"Your goal ({study.want}) is met by no setting that was tried."]
     row = next(each for each in rows if each.name == best.name)
     rates = [(evidence(row, bound.key, study), bound) for bound in study.bounds if bound.key in study.rates]
-    sure = all(known is None or known[0].high <= bound.limit for known, bound in rates)
-    doubt = "" if sure else " Too little was observed to rule out a higher rate."
+    promised = metrics.outcomes(row.every, study)
+    open_rates = [
+        _most_text(known[0], study.rates[bound.key])
+        for known, bound in rates
+        if known is not None and known[0].high > bound.limit
+        if bound.limit or promised.get(RISKS.get(bound.key, ""), True)  # a harm that it rules out needs no observation
+    ]
+    doubt = f" Too little was observed to rule out {listed(open_rates)}." * bool(open_rates)
     names = [name_of(bound) for bound in study.bounds]
     measured = [each for each in study.constraints if each.name in names and each.computed is None]
     if not measured:
@@ -215,6 +222,17 @@ def verdict(study: Study, rows: Sequence[Again], best: Finalist | None) -> list[
     kind = "trial" if study.trial is None else "live trial" if study.runtime == "ray" else "simulated trial"
     some = f"{kept} of " * (kept < len(counted))
     return [f"Your goal ({study.want}) was met in {some}{plural(len(counted), kind)}.{doubt}", *_pooled(row, measured)]
+
+
+def _most_text(found: Often, rate: Rate) -> str:
+    """The upper end of a rate's interval, in a unit that can be pictured: ``5 false suspicions per day``."""
+    most, per = found.high, rate.per
+    if math.isinf(most):
+        return f"a higher rate of {rate.name}"
+    for shorter, length_s in (("day", 86_400), ("hour", 3600)):
+        if rate.per == MONTH and found.high * length_s >= MONTH_S:
+            most, per = found.high * length_s / MONTH_S, shorter
+    return f"{number_text(most)} {rate.name} per {per}"
 
 
 def _saved(study: Study, bound: Bound, rows: Sequence[Again], found: Sequence[Finalist], best: Finalist | None) -> str:

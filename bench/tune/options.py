@@ -30,6 +30,7 @@ from .derived import with_shared
 from .described import settled_by
 from .goals import wished
 from .outcome import FILE, StudyResult
+from .promised import with_promises
 from .runtimes import corners, on_runtime
 from .searched import check_placeholders
 from .starts import starts
@@ -90,15 +91,13 @@ def resolve(study: Study, options: TuneOptions) -> Study:
     found = _wished(replace(study, **changed), options, before, measured.read.get(STALL))
     found.validate()
     check_placeholders(found)
-    found = with_shared(found)
+    found = with_promises(with_shared(found))
     if found.fitted:
         found = replace(found, looks=found.looks[:1])
     if options.jobs is not None and options.jobs < 1:
         raise UsageError(f"jobs {options.jobs} is out of range: at least 1")
     if options.budget_s is not None and not 0 < options.budget_s < math.inf:
         raise UsageError(f"budget {options.budget_s:g} is out of range: seconds, above 0")
-    if options.budget_s is not None and not options.decide:
-        raise UsageError("--budget limits only the race of a study's finalists: give --decide too")
     if (options.live or 0) < 0:
         raise UsageError(f"live {options.live} is out of range: at least 0")
     limits.PROCESSES.check(options.jobs or 0, "jobs")

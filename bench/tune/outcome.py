@@ -88,6 +88,7 @@ class Kept(msgspec.Struct, frozen=True, kw_only=True):
         word: ``holds`` (the interval lies within what is tolerated), ``broken`` (beyond), else ``likely`` or
             ``unlikely``, by where the estimate lies. Where nothing is tolerated, no break in any trial ``holds``.
         computed: a formula decided it, and no trial.
+        pooled: it bounds a rate over all trials together, so ``broken`` is all of them or none, and no count.
     """
 
     broken: int
@@ -96,6 +97,7 @@ class Kept(msgspec.Struct, frozen=True, kw_only=True):
     tolerated: float
     word: str
     computed: bool = False
+    pooled: bool = False
 
 
 class Finalist(msgspec.Struct, frozen=True, kw_only=True):

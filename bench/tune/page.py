@@ -183,7 +183,7 @@ def _estimate(found: Estimate, note: ObjectiveNote) -> Cell:
 def _constraint(kept: Kept) -> Cell:
     if kept.computed:
         return Cell(f"{'yes' if kept.broken else 'no'}, by calculation", kept.broken, f"number {_LOOK[kept.word]}")
-    text = f"{kept.broken} of {kept.trials}"
+    text = f"{'yes' if kept.broken else 'no'}, over all trials" if kept.pooled else f"{kept.broken} of {kept.trials}"
     low, high = kept.share.bounds
     title = f"{kept.word}; {low:.1%} to {high:.1%} of trials, {kept.tolerated:.0%} tolerated"
     return Cell(text, kept.broken / kept.trials if kept.trials else 1.0, f"number {_LOOK[kept.word]}", title)

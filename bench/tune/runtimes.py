@@ -9,7 +9,7 @@ from itertools import islice, product
 from typing import Any
 
 from ..errors import UsageError, unknown_name
-from .declarations import Choice, Point
+from .declarations import Point, extremes_of
 from .study import Study
 
 RUNTIMES = ("sim", "ray")
@@ -65,8 +65,8 @@ def sized_for_live(study: Study) -> Study:
 
 
 def ends_of(study: Study) -> dict[str, Sequence[Any]]:
-    """Maps each parameter to the ends of its range, or to all of its choices."""
-    return {name: r.values if isinstance(r, Choice) else (r.low, r.high) for name, r in study.parameters.items()}
+    """Maps each parameter to the ends of its range, or to all of its choices if they have no order."""
+    return {name: extremes_of(each) for name, each in study.parameters.items()}
 
 
 def corners(study: Study) -> list[Point]:

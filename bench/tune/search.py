@@ -13,6 +13,7 @@ import warnings
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import cycle
+from statistics import fmean
 from typing import TYPE_CHECKING, Any, Literal
 
 import numpy as np
@@ -22,7 +23,7 @@ from ..summary.outcomes import FATAL
 from . import metrics
 from .choice import pareto
 from .conditions import by_condition
-from .declarations import Choice, Constraint, Objective, Point, Whole
+from .declarations import Choice, Constraint, Objective, Point, Range, Whole, scale_of
 from .log import Measurement, same_point
 from .measuring import Wanted
 from .rates import beyond_doubt, over, rate_of
@@ -241,13 +242,30 @@ def distributions(study: Study) -> dict[str, Any]:
 
     found: dict[str, Any] = {}
     for name, each in study.parameters.items():
-        if isinstance(each, Choice):
+        if ordered := _ordered(each):
+            found[name] = IntDistribution(0, len(ordered) - 1)
+        elif isinstance(each, Choice):
             found[name] = CategoricalDistribution(each.values)
         elif isinstance(each, Whole):
             found[name] = IntDistribution(each.low, each.high, log=each.log)
         else:
             found[name] = FloatDistribution(each.low, each.high, log=each.log)
     return found
+
+
+def _ordered(each: Range) -> list[Any]:
+    """The values of a list of numbers in rising order; empty for any other range. Optuna searches their positions."""
+    return sorted(each.values) if isinstance(each, Choice) and scale_of(each) else []
+
+
+def _for_optuna(point: Point, study: Study) -> Point:
+    lists = {name: _ordered(each) for name, each in study.parameters.items()}
+    return {name: lists[name].index(value) if lists[name] else value for name, value in point.items()}
+
+
+def _from_optuna(params: Point, study: Study) -> Point:
+    lists = {name: _ordered(each) for name, each in study.parameters.items()}
+    return {name: lists[name][value] if lists[name] else value for name, value in params.items()}
 
 
 def make_sampler(study: Study, generation: int) -> Any:
@@ -302,7 +320,7 @@ def run(
     points = study.points
     first = starts(study) if points is None else points
     for point in first:
-        optimiser.enqueue_trial(point)
+        optimiser.enqueue_trial(_for_optuna(point, study))
     total = study.candidates if points is None else len(points)
     generations = generations or Generations(study)
     generation = 0
@@ -312,10 +330,10 @@ def run(
         optimiser.sampler = make_sampler(study, generation)
         if study.frugal and done >= len(first):
             for edge in _towards_bound(search, study, max(1, size // study.generation)):
-                optimiser.enqueue_trial(edge)
+                optimiser.enqueue_trial(_for_optuna(edge, study))
         asked = [optimiser.ask(ranges) for _ in range(size)]
         search.optuna_s += time.thread_time() - began
-        proposed = [dict(each.params) for each in asked]
+        proposed = [_from_optuna(each.params, study) for each in asked]
         if study.frugal or study.command:
             proposed = [point if point in first else rounded(study, point) for point in proposed]
         measured = _looks(study, proposed, measure, search.candidates, ahead)
@@ -364,7 +382,7 @@ def _looks(
 ) -> list[Candidate]:
     """Measure the points of a generation, look by look, each as long as it is worth it."""
     found: list[list[Measurement]] = [[] for _ in points]
-    fates: list[Fate] = ["measured" if study.valid(point) else "broken" for point in points]
+    fates: list[Fate] = ["measured" if study.valid(at) and not study.allowed_harm(at) else "broken" for at in points]
     alive = [i for i, fate in enumerate(fates) if fate == "measured"]
     seeds = 0
     for number, look in enumerate(study.looks):
@@ -404,8 +422,8 @@ def finalists(search: Search, study: Study) -> list[Candidate]:
     """
     pool = [each for each in search.candidates if each.feasible and (each.fate == "measured" or study.frugal)]
     if not pool:
-        ranked = sorted(search.candidates, key=_distance)
-        return _distinct([each for each in ranked if study.valid(each.point)], study)[: min(3, study.finalists)]
+        ranked = sorted(search.candidates, key=lambda each: _distance(each, study))
+        return _distinct([each for each in ranked if each.found], study)[: min(3, study.finalists)]
     best = _distinct([pool[i] for i in pareto([signed(each.values, study) for each in pool])], study)
     if len(study.objectives) == 1:
         # One value is best, by luck if by nothing else: those that come next may be better on other seeds.
@@ -418,9 +436,19 @@ def finalists(search: Search, study: Study) -> list[Candidate]:
     return [best[i] for i in dict.fromkeys(places.tolist())]
 
 
-def _distance(candidate: Candidate) -> tuple[float, int]:
-    """How far a candidate is from being feasible."""
-    return sum(max(0.0, each) for each in candidate.excess), len(candidate.aside)
+def _distance(candidate: Candidate, study: Study) -> tuple[float, int, float]:
+    """How far a candidate is from being feasible: in trials, in bad outcomes, and then in the bounded metrics."""
+    misses = [
+        _miss(reading.value, each) for each in study.constraints for reading in metrics.readings(candidate.found, each)
+    ]
+    return sum(max(0.0, each) for each in candidate.excess), len(candidate.aside), fmean(misses or [math.inf])
+
+
+def _miss(found: float, constraint: Constraint) -> float:
+    """By what share of its bound a value is on the wrong side."""
+    above = constraint.at_most is not None and found > constraint.at_most
+    limit = constraint.at_most if above else constraint.at_least
+    return abs(found - limit) / (abs(limit) or 1.0) if limit is not None and constraint.broken(found) else 0.0
 
 
 def best_ruled_out(search: Search, study: Study) -> list[Candidate]:

@@ -12,7 +12,7 @@ from itertools import product
 
 import numpy as np
 
-from .declarations import Choice, Constraint, Point, Real
+from .declarations import Choice, Constraint, Point, Range, Real, extremes_of, scale_of
 from .goals import rides_out
 from .study import Study
 
@@ -27,6 +27,7 @@ COVERING = 5
 def starts(study: Study) -> list[Point]:
     """Points to try first."""
     known = [dict(each.point) for each in study.defaults if study.inside(each.point)]
+    known = [point for point in known if not study.allowed_harm(point)]
     computed = [each for each in study.constraints if each.computed is not None]
     if not computed and study.system and (stall_s := study.settings.get("stall_s")):
         computed = [
@@ -39,7 +40,7 @@ def starts(study: Study) -> list[Point]:
     room = study.candidates - len(first)
     if count := _even_count(study):
         for point in _even(study, max(2, min(room, count))):
-            if point not in first and study.valid(point):
+            if point not in first and study.valid(point) and not study.allowed_harm(point):
                 first.append(point)
     return first
 
@@ -47,7 +48,7 @@ def starts(study: Study) -> list[Point]:
 def _even_count(study: Study) -> int:
     """How many candidates are spread evenly over the ranges; 0 if the sampler's random ones will do."""
     if study.sampler == "fit":
-        values = [len(each.values) for each in study.parameters.values() if isinstance(each, Choice)]
+        values = [len(extremes_of(each)) for each in study.parameters.values()]
         return min(study.candidates // 2, max([COVERING, 4 * len(study.parameters), *values])) or 1
     if not study.frugal and study.candidates >= FEW:
         return 0
@@ -60,18 +61,27 @@ def _even(study: Study, count: int) -> list[Point]:
     rng = random.Random(study.seed)
     columns = []
     for each in study.parameters.values():
-        if isinstance(each, Choice):
-            values = [each.values[at % len(each.values)] for at in range(count)]
+        if (scale := scale_of(each)) is None:
+            choices = extremes_of(each)
+            values = [choices[at % len(choices)] for at in range(count)]
         else:
-            spaced = (np.geomspace if each.log else np.linspace)(each.low, each.high, count).tolist()
-            values = spaced if isinstance(each, Real) else [round(value) for value in spaced]
+            spaced = (np.geomspace if scale.log else np.linspace)(scale.low, scale.high, count).tolist()
+            values = [_nearest(each, value) for value in spaced]
         columns.append(rng.sample(values, count))
     return [rounded(study, dict(zip(study.parameters, row, strict=True))) for row in zip(*columns, strict=True)]
 
 
+def _nearest(each: Range, value: float) -> float:
+    """The nearest value that a numeric parameter can take."""
+    if isinstance(each, Choice):
+        nearest: float = min(each.values, key=lambda own: abs(own - value))
+        return nearest
+    return value if isinstance(each, Real) else round(value)
+
+
 def between(study: Study, point: Point, others: list[Point], count: int) -> list[Point]:
     """Up to so many points, evenly between a point and the nearest of the others. They have the first's choices."""
-    ranges = {name: each for name, each in study.parameters.items() if not isinstance(each, Choice)}
+    ranges = {name: scale for name, each in study.parameters.items() if (scale := scale_of(each))}
 
     def distance(other: Point) -> float:
         choices = sum(other[name] != point[name] for name in point if name not in ranges)
@@ -84,7 +94,7 @@ def between(study: Study, point: Point, others: list[Point], count: int) -> list
         for name, each in ranges.items():
             a, b = point[name], nearest[name]
             value = a ** (1 - share) * b**share if each.log else a * (1 - share) + b * share
-            inside[name] = value if isinstance(each, Real) else round(value)
+            inside[name] = _nearest(study.parameters[name], value)
         if (inside := rounded(study, inside)) not in found:
             found.append(inside)
     return found

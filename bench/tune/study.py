@@ -80,7 +80,7 @@ class Study:
         generation: candidates chosen at a time, before any of them is measured. It is raised where all their seeds
             would not fill the cluster.
         confirm: fresh seeds on which the best and the defaults are measured again.
-        finalists: at most so many candidates are measured again.
+        finalists: so many candidates are measured again at once. If all of them fail, the next ones follow.
         sampler: ``tpe`` (tree-structured Parzen estimator), ``nsga2`` (genetic), ``random``, or ``fit``, which fits
             curves to all trials and gives each candidate only the seeds of the first look. Where the parameters have
             no more combinations than there are candidates, all are tried instead.
@@ -106,6 +106,7 @@ class Study:
         frugal: trials are expensive, so the search starts evenly over the ranges and repeats only noisy candidates.
         stated: sentences that the first screen and the published answer always show.
         admits: called as ``trial``, returns whether these values go together. Other candidates get no trial.
+        allows: filled in: called with a candidate, returns a harm that it allows and the goal forbids, if any.
         command: the arguments that built a study without a script. Its ``--want`` may name any column of a sweep.
         bounded: the columns that the bounds of such a ``--want`` name.
         across: the conditions under which every candidate runs. Each is a value for some of the settings, by name.
@@ -158,6 +159,7 @@ class Study:
     spec: Spec[TuneOptions] | None = field(default=None, repr=False, compare=False)
     placeholders: Sequence[str] = ()
     shared: Shared = field(default_factory=Shared, repr=False)
+    allows: Callable[..., str] | None = field(default=None, repr=False, compare=False)
 
     @staticmethod
     @declaring()
@@ -350,11 +352,15 @@ class Study:
         if math.prod(len(values) for values in listed) > self.candidates:
             return None
         every = (dict(zip(self.parameters, values, strict=True)) for values in itertools.product(*listed))
-        return [point for point in every if self.valid(point)]
+        return [point for point in every if self.valid(point) and not self.allowed_harm(point)]
 
     def valid(self, point: Mapping[str, Any]) -> bool:
         """Whether the values of a candidate go together."""
         return self.admits is None or all(self.called(self.admits, each) for each in self.under_each(point))
+
+    def allowed_harm(self, point: Mapping[str, Any]) -> str:
+        """The harm for which a candidate's own promises rule it out; empty if there is none."""
+        return "" if self.allows is None else self.allows(**point)
 
     def inside(self, point: Mapping[str, Any]) -> bool:
         """Whether a point lies within the ranges."""
@@ -394,7 +400,7 @@ def _check_range(name: str, each: Range) -> None:
 def _told(name: str, value: Any) -> str:
     if isinstance(value, bool):
         return "on" if value else "off"
-    return show(name, value)
+    return "derived" if value is None else show(name, value)
 
 
 def _rounded(value: Any) -> Any:

@@ -21,7 +21,7 @@ from ..trial import Trial
 from ..units import plural, seconds
 from . import metrics
 from .confirming import Again, Contest, Measure
-from .declarations import Choice, Point, Real, Whole
+from .declarations import Choice, Point, Real, Whole, extremes_of
 from .fit.space import round_values
 from .log import Measurement, same_point
 from .outcome import fresh_seeds
@@ -42,8 +42,7 @@ def rate_parameter(study: Study) -> str | None:
         return None
     for point in corners(study)[:1]:
         for name, each in study.parameters.items():
-            values = each.values if isinstance(each, Choice) else (each.low, each.high)
-            if len({_rate(study, point | {name: value}) for value in values} - {None}) > 1:
+            if len({_rate(study, point | {name: value}) for value in extremes_of(each)} - {None}) > 1:
                 return name
     return None
 

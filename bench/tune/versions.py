@@ -14,7 +14,7 @@ from ..bundle.functions import Walk, home, name_of
 from ..errors import UsageError
 from ..execution.worker import bundle_of
 from ..trial import Trial
-from .declarations import Choice
+from .declarations import Choice, extremes_of
 from .runtimes import corners
 from .study import Study
 
@@ -24,9 +24,9 @@ def samples(study: Study) -> Iterator[Trial]:
     if study.trial is None:
         return
     points = [*corners(study), *(study.points or ())]
-    for name, values in study.parameters.items():
-        if isinstance(values, Choice):
-            points += [{**point, name: value} for point in points[:1] for value in values.values]
+    for name, each in study.parameters.items():
+        if isinstance(each, Choice):
+            points += [{**point, name: value} for point in points[:1] for value in extremes_of(each)]
     for point in (each for candidate in points for each in study.under_each(candidate)):
         with suppress(UsageError):
             yield study.build(point, 1)

@@ -15,7 +15,10 @@ from bench.tune import Accepts, Choice, Constraint, Default, Objective, Study, m
 from protocols.partitioning.measures import spread_of
 from protocols.partitioning.ring import Ring, even_tokens
 
-COUNTS = (1, 2, 4, 8, 16, 32, 64, 128, 256)
+COUNTS = (1, 2, 4, 8, 16, 32, 64, 128, 256, 512, 1024)
+"""Cassandra accepts up to 1,536."""
+MOST_CHOSEN = 256
+"""More chosen tokens make this allocator's shares no more even, and take it seconds per ring."""
 
 
 def figures(nodes: int, replicas: int, vnodes: int, tokens: str, seed: int) -> Mapping[str, float | None]:
@@ -66,6 +69,7 @@ study = Study(
     parameters={"vnodes": Choice(COUNTS), "tokens": Choice(("random", "chosen"))},
     settings={"nodes": 30, "replicas": 3},
     function=figures,
+    admits=lambda vnodes, tokens: tokens == "random" or vnodes <= MOST_CHOSEN,
     computed=True,
     objectives=[
         Objective(

@@ -163,8 +163,6 @@ def _sentences(model: Model, leader: Point, name: str) -> list[str]:
         verb, whose = ("is", "its value") if len(measured) == 1 else ("are", "their values")
         within = f"{verb} within {NEARLY_AS_GOOD:.0%} of {whose} at {values[own]}"
         said += [f"With {title} from {values[low]} to {values[high]}, the fitted {metrics} {within}."] * (low < high)
-    if own in (0, len(line) - 1):
-        said.append(f"The range of {title} ends at {values[own]}, so the search went no further.")
     return said
 
 

@@ -10,7 +10,8 @@ import numpy as np
 from numpy.typing import NDArray
 from threadpoolctl import ThreadpoolController
 
-from ...summary.outcomes import FATAL, VOID
+from ...report.sentences.phrases import outcome_noun
+from ...summary.outcomes import FATAL, RISKS, VOID
 from ..choice import aims_of
 from ..declarations import Point
 from ..log import Measurement
@@ -166,7 +167,9 @@ class Model:
         return any(own < other for own, other in (each.predict([point, over], places)[0] for each in self.costs))
 
     def computed_breach(self, point: Point) -> str:
-        """The name of a constraint that a setting breaks by calculation; empty if there is none."""
+        """What rules out a setting without a trial: a harm that it allows, or a computed constraint; else empty."""
+        if harm := self.study.allowed_harm(point):
+            return outcome_noun(RISKS[harm])
         for each in self.study.constraints:
             if each.computed and any(each.broken(each.computed(one)) for one in self.study.under_each(point)):
                 return each.name

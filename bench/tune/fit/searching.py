@@ -10,7 +10,7 @@ from dataclasses import replace
 from itertools import cycle
 
 from .. import metrics
-from ..confirming import Again, Contest, Measure, defaults_of, on_fresh_seeds
+from ..confirming import Again, Contest, GoesOn, Measure, defaults_of, on_fresh_seeds
 from ..declarations import Point, Searched
 from ..log import Measurement, same_point
 from ..search import Candidate, Search, finalists, same_setting, with_aside
@@ -58,7 +58,7 @@ def _first(model: Model) -> list[Point]:
     study = model.study
     defaults = [each.point for each in study.defaults]
     points = (each if each in defaults else model.space.rounded(each) for each in starts(study))
-    return [each for each in points if study.valid(each)]
+    return [each for each in points if study.valid(each) and not study.allowed_harm(each)]
 
 
 def _measured(study: Study, points: Sequence[Point], done: int, measure: Measure) -> list[Candidate]:
@@ -71,7 +71,7 @@ def _measured(study: Study, points: Sequence[Point], done: int, measure: Measure
     return [Candidate.of(study, done + at, point, found[at]) for at, point in enumerate(points)]
 
 
-def confirmed(model: Model, search: Search, measure: Measure) -> list[Again]:
+def confirmed(model: Model, search: Search, measure: Measure, goes_on: GoesOn = lambda: True) -> list[Again]:
     """The defaults and the model's favourites on fresh seeds. While the first favourite fails, a safer one follows.
 
     Close runners-up are left out. A few trials could not rank them, and the curve has said more about them. The best
@@ -84,9 +84,12 @@ def confirmed(model: Model, search: Search, measure: Measure) -> list[Again]:
     first = [*favourites, *rivals, *(each.point for each in best_in_doubt(search, study))]
     rows = _extended([], [*defaults_of(study, search), *_rows(first, search, study)], model, measure)
     point = next(iter(favourites), None)
-    while point is not None and _failed(point, rows, model) and len(failed) + 1 < study.finalists:
+    while point is not None and _failed(point, rows, model):
         failed.append(point)
-        if (point := _successor(failed, rows, model)) is not None:
+        point = _successor(failed, rows, model)
+        if point is not None and not goes_on():
+            break
+        if point is not None:
             rows = _extended(rows, _rows([point], search, study), model, measure)
     model.fit()
     return [replace(row, name=row.name or f"#{len(search.candidates) + at}") for at, row in enumerate(rows)]

@@ -10,7 +10,7 @@ from typing import Any
 import numpy as np
 from numpy.typing import NDArray
 
-from ..declarations import Choice, Point, Range, Real, Whole
+from ..declarations import Choice, Point, Range, Real, Whole, scale_of
 
 Floats = NDArray[np.float64]
 
@@ -50,11 +50,11 @@ class Space:
 
     Attributes:
         values: of each parameter, those that may be proposed.
-        numeric: the parameters that are no choice.
+        numeric: the range of each parameter whose values have an order.
     """
 
     def __init__(self, parameters: Mapping[str, Range], seed: int) -> None:
-        self.numeric = {name: each for name, each in parameters.items() if not isinstance(each, Choice)}
+        self.numeric = {name: scale for name, each in parameters.items() if (scale := scale_of(each))}
         self.values = {
             name: list(each.values) if isinstance(each, Choice) else round_values(each)
             for name, each in parameters.items()
@@ -67,7 +67,7 @@ class Space:
             self._spread = self._at(self._rng.random((SPREAD, len(self.values))))
 
     def coordinates(self, points: Sequence[Point]) -> Floats:
-        """A row for each point. A choice has a column for each of its values, because they have no order."""
+        """A row for each point. A parameter whose values have no order has a column for each of them."""
         columns = []
         for name, values in self.values.items():
             own = [point[name] for point in points]

@@ -3,7 +3,7 @@
 from collections import Counter
 
 from ...family import Family
-from . import required
+from . import levels, required
 from .audits import audits
 from .claims import allows, claimed, converges, reads, remembers
 from .client import Client
@@ -44,6 +44,13 @@ def tolerated_crashes(server: ServerConfig, client: ClientConfig, nodes: int) ->
     in_a_zone = max(1, min(n // len(sizes), *sizes.values()))
     counted = {level: in_a_zone if required.by_zone(level) else n for level in (client.read_level, client.write_level)}
     return max(0, min(replicas - required.replies(level, replicas) for level, replicas in counted.items()))
+
+
+def numbers(server: ServerConfig, client: ClientConfig, nodes: int) -> dict[str, int]:
+    """R and W as numbers of replicas, unless zones matter or a hint is enough."""
+    named = {"read_level": client.read_level, "write_level": client.write_level}
+    counts = {name: levels.count(level, min(server.replicas, nodes)) for name, level in named.items() if level != "ANY"}
+    return {name: count for name, count in counts.items() if count and not required.by_zone(named[name])}
 
 
 def timescale(config: ServerConfig) -> float:
@@ -119,6 +126,7 @@ family = Family(
     },
     audits=audits,
     stated=stated,
+    numbers=numbers,
     replicas_of=replicas_of,
     measures=lambda config: ("waits", "refusals") if config.phi_threshold else ("waits",),
     failover_s=lambda server, client, n: 2 * max(server.request_timeout_s, server.read_timeout_s),

@@ -79,10 +79,9 @@ def test_a_spent_budget_leaves_the_answer_undecided(tmp_path: Path) -> None:
     assert found.form == "undecided" and set(fresh_trials(found).values()) == {3} and found.best is not None
 
 
-@pytest.mark.parametrize(("options", "words"), [({"budget": 5}, "give --decide"), ({"budget": 0}, "out of range")])
-def test_a_budget_is_checked(options: dict[str, Any], words: str, tmp_path: Path) -> None:
-    with pytest.raises(UsageError, match=words):
-        run(sizes(1.0, 2.0, spread=0.1), tmp_path, **options)
+def test_a_budget_is_checked(tmp_path: Path) -> None:
+    with pytest.raises(UsageError, match="out of range"):
+        run(sizes(1.0, 2.0, spread=0.1), tmp_path, budget=0)
 
 
 def test_the_printed_command_decides(tmp_path: Path) -> None:

@@ -55,7 +55,9 @@ def test_the_default_is_measured_wherever_it_lies() -> None:
     for names, values, default in (
         ("raft", "election_timeout_s=1s..2s", {"election_timeout_s": 0.15}),
         ("raft", "nodes=5,7", {"nodes": 3}),
-        ("leaderless", "read_level=1..3", {"read_level": "QUORUM"}),
+        ("leaderless", "read_level=1..3", {"read_level": 2}),
+        ("leaderless", "read_level=1,2", {"read_level": "2"}),
+        ("leaderless", "read_level=ONE,QUORUM", {"read_level": "QUORUM"}),
     ):
         assert [each.point for each in built(names, values).defaults] == [default]
     assert "0 takes half the minimum election timeout" in " ".join(built("raft", "heartbeat_s=1ms..9ms").stated)
