@@ -30,7 +30,8 @@ _PYTHON = Page(
         "bench": "run_trial Run make_trial run_sweep run_study load plot explain load_history check_history ask "
         "history_frame review_files",
         "bench.run": "open_session",
-        "bench.sweep": "Sweep SweepResult Threshold Precision Conclusion summarize ranking Model overlay",
+        "bench.sweep": "Sweep SweepResult Threshold Precision Part Findings Conclusion summarize ranking Model overlay",
+        "bench.sweep.findings": "Value contenders",
         "bench.tune": "Study Real Whole Choice Searched Objective Constraint Default main",
         "bench.checkers.object.models": "custom",
         "bench.stats": "interval",
@@ -38,7 +39,14 @@ _PYTHON = Page(
         "bench.theory.queueing": "response_s",
         "bench.errors": "UsageError",
     },
-    {"Run": "history stages row", "Sweep": "of run main", "SweepResult": "frame history", "Study": "of"},
+    {
+        "Run": "history stages row",
+        "Sweep": "of run main",
+        "SweepResult": "frame history",
+        "Findings": "of every trials require",
+        "Value": "at beats",
+        "Study": "of",
+    },
 )
 
 _TRIALS = Page(

@@ -35,6 +35,8 @@ from .pages.room import fitted
 from .plotting.labels import draw_as_typed
 from .plotting.panels import general_panels
 from .plotting.panels import panels as first_panels
+from .plotting.pictures import to_png, to_svg
+from .plotting.style import style
 from .sentences import clocks, live, setup, single_trial, warnings
 from .tables import explained, model
 from .tables.stages import stage_table
@@ -159,8 +161,6 @@ def draw(panels: list[Panel], prefix: str) -> list[Drawn]:
 
     ``prefix`` starts the SVG ids, which must differ between two lists of plots on one page.
     """
-    from .plots import style, to_svg
-
     drawn = []
     for i, panel in enumerate(panels):
         try:
@@ -191,8 +191,6 @@ def _store_conclusion(result: SweepResult, conclusion: Conclusion) -> Kept:
 
 def draw_png(panel: Panel, target: Path) -> bool:
     """Draw a plot into a PNG file, and return whether that succeeded."""
-    from .plots import style, to_png
-
     try:
         with style():
             data = to_png(draw_as_typed(panel.draw))

@@ -29,6 +29,7 @@ from . import bulk, mirror
 from .columns import flat, schema_of
 from .files import damage, has_content, report_damage, warn_once
 from .grid import Point, frozen
+from .presentation import Expected, StoredPart
 from .upgrades import upgrade_description
 
 COMPACT_AT = 256
@@ -123,6 +124,8 @@ class Description(msgspec.Struct, frozen=True, kw_only=True):
         ended_early: trials are missing because the cluster failed.
         variants: the values of the axis ``protocol`` that are labels of ``--variant``.
         choose, titles, shares, maximised: as the script declares them; see :class:`bench.sweep.Sweep`.
+        parts: the groups of cells that have a table of their own.
+        expected: the values of papers and formulas, which stand beside the measured ones.
         derived: the duration, rate and keys that were derived for all cells. Resuming keeps them where it can.
         hidden_axes: axes whose columns hold the built-in metric of that name. Only sweeps up to 0.6.0 have any.
     """
@@ -161,6 +164,8 @@ class Description(msgspec.Struct, frozen=True, kw_only=True):
     titles: dict[str, str] = {}
     shares: tuple[str, ...] = ()
     maximised: tuple[str, ...] = ()
+    parts: tuple[StoredPart, ...] = ()
+    expected: tuple[Expected, ...] = ()
     derived: Derived = Derived()
     hidden_axes: tuple[str, ...] = ()
 

@@ -11,6 +11,7 @@ from typing import Any
 from ..results.grid import PART, UNUSED, describe, show
 from ..results.joined import ORIGINS
 from ..results.own import is_own
+from ..results.presentation import Expected
 from ..results.result import SweepResult
 from ..results.variables import variable_names
 from ..spec.declaration import SETTING
@@ -38,6 +39,8 @@ class Group:
 
     A group with ``cells`` is one setting of a sweep with ``choose``. It has the trials of all these cells, and its
     value of a metric is that of the worst of them.
+
+    ``cell`` has the values of all axes. ``expected`` maps a metric and the name of a paper or formula to its value.
     """
 
     point: Mapping[str, Any]
@@ -47,6 +50,8 @@ class Group:
     conditions: tuple[str, ...] = ()
     variant: str = ""
     cells: tuple[Group, ...] = ()
+    cell: Mapping[str, Any] = field(default_factory=dict)
+    expected: Mapping[tuple[str, str], float] = field(default_factory=dict)
 
     @property
     def parts(self) -> tuple[Group, ...]:
@@ -131,9 +136,15 @@ def groups_of(result: SweepResult) -> list[Group]:
             tuple(trials[cell, runtime]),
             conditions=described.conditions,
             variant=described.variant_at(points[cell]),
+            cell=points[cell],
+            expected=_expected_at(points[cell], described.expected),
         )
         for cell, runtime in sorted(trials, key=lambda each: (each[0], each[1] != "ray"))
     ]
+
+
+def _expected_at(point: dict[str, Any], expected: Sequence[Expected]) -> dict[tuple[str, str], float]:
+    return {(each.metric, each.name): value for each in expected if (value := each.at(point)) is not None}
 
 
 def settings_of(cells: Sequence[Group], choose: Sequence[str], points: Sequence[Mapping[str, Any]]) -> list[Group]:
@@ -159,6 +170,7 @@ def settings_of(cells: Sequence[Group], choose: Sequence[str], points: Sequence[
             conditions=own[0].conditions,
             variant=own[0].variant,
             cells=tuple(own),
+            expected=own[0].expected if len(own) == 1 else {},
         )
         for (_, runtime), own in settings.items()
     ]

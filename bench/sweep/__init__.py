@@ -19,8 +19,10 @@ from ..summary import Summary, summarize
 from ..summary.thresholds import Threshold
 from .api import Sweep
 from .executing import execute
+from .findings import Findings
 from .loading import load
 from .overlay import Model, Overlay, overlay
+from .parts import Part
 from .scripts import Script, discover
 
 __all__ = [
@@ -30,11 +32,13 @@ __all__ = [
     "Conclusion",
     "Counts",
     "Description",
+    "Findings",
     "Metric",
     "Model",
     "Options",
     "Overlay",
     "Panel",
+    "Part",
     "Precision",
     "Row",
     "RunFolder",

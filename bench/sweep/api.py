@@ -30,6 +30,9 @@ from ..trial import Result, ServiceTimes
 from . import expanding, planning, script_command, starting
 from .described import built_from, settled_by
 from .fields import as_lists, check_types
+from .findings import Findings
+from .overlay import Model
+from .parts import Part, check_parts
 from .plots import check_plots
 
 if TYPE_CHECKING:
@@ -63,7 +66,7 @@ class Sweep:
         metric: the column by which cells are ranked first, lowest best unless it is ``maximised``. It is also
             shown while the sweep runs.
         thresholds: bounds that every cell must meet. They are judged as those of ``want`` are.
-        conclude: turns the result into an answer, with text and plots.
+        conclude: turns the result into an answer, with text and plots, in place of the sweep's own.
         service: the service times of simulated trials. ``default`` times are the same on every machine, and
             ``calibrated`` ones come from the last floor measured on this machine. A resumed sweep keeps the times that
             it began with.
@@ -74,8 +77,7 @@ class Sweep:
         compute: replaces ``trial`` in a sweep that runs no protocol. It returns the metrics of a cell, given the cell's
             values and ``seed`` as keyword arguments.
         where: returns whether a combination of values, given as keyword arguments, is a cell. None keeps them all.
-        parts: for a sweep with an axis ``part``, maps a part to those of its axes that not all parts have. In a part
-            that lacks such an axis, ``trial`` is called without it.
+        parts: maps a name to a :class:`Part`, which has a table of its own. A list stands for ``Part(axes=...)``.
         live_where: returns whether a cell has live trials, and is called like ``where``. None means all cells.
         enough: returns the maximum number of simulated trials for a cell, and is called like ``where``. None means no
             maximum.
@@ -97,7 +99,8 @@ class Sweep:
         variants: for a sweep without a script, the values of the axis ``protocol`` that are labels of ``--variant``.
         want, show, decide: the defaults of the options of these names. The user's ``--want`` replaces ``want``, the
             metrics of ``--show`` follow those of ``show``, and ``--no-decide`` turns ``decide`` off.
-        plots: the plots that begin the report. Each is a dictionary with keyword arguments of :func:`bench.plot`.
+        plots: the plots that begin the report. Each is a dictionary with keyword arguments of :func:`bench.plot`,
+            and may have a ``title`` and a ``caption``.
         spec: what :meth:`of` was given. Each run then builds ``grid``, ``trial``, ``command``, ``fixed`` and
             ``variants`` from it and from its command line, and ``name`` and ``question`` if they are empty.
         choose: the axes of which the answer chooses one setting for all values of the other axes. A setting is judged
@@ -105,6 +108,9 @@ class Sweep:
         titles: maps a metric of the script to what tables and sentences call it.
         shares: the script's metrics that are a share of bad cases. Like a harm, each is taken over all trials.
         maximised: the script's metrics of which more is better. Those whose names end in ``_ops_s`` always are.
+        lead: returns the sentence with which the answer begins, given the :class:`Findings`. A choice follows it, and
+            the sweep's other sentences move to the report's details.
+        expected: the values of papers and formulas. Each :class:`Model` stands beside its metric in tables and plots.
     """
 
     name: str
@@ -124,7 +130,7 @@ class Sweep:
     measure: Callable[[Result, RunRecord], Mapping[str, float | None]] | None = None
     compute: Callable[..., Mapping[str, float | None]] | None = None
     where: Callable[..., bool] | None = None
-    parts: Mapping[str, Sequence[str]] = field(default_factory=dict)
+    parts: Mapping[str, Part | Sequence[str]] = field(default_factory=dict)
     live_where: Callable[..., bool] | None = None
     enough: Callable[..., int | None] | None = None
     named: Sequence[str] = ()
@@ -147,6 +153,8 @@ class Sweep:
     titles: Mapping[str, str] = field(default_factory=dict)
     shares: Sequence[str] = ()
     maximised: Sequence[str] = ()
+    lead: Callable[[Findings], str] | None = None
+    expected: Sequence[Model] = ()
 
     @declaring()
     def __post_init__(self) -> None:
@@ -208,6 +216,7 @@ class Sweep:
         sweep = Sweep(**{**DESCRIBED, **{key: built[key] for key in BUILT}, **own}, spec=spec)
         sweep.check()
         check_plots(sweep)
+        check_parts(sweep.parts, sweep.grid)
         return sweep
 
     @property

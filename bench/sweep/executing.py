@@ -30,11 +30,11 @@ from ..summary import summarize
 from ..summary.judging import Outcome
 from ..units import were
 from . import publishing
+from .concluding import conclusion_of
 from .described import settled_by
 from .dryrun import dry_run
 from .explain import refusal
 from .phases import how_to_resume, stopped_before_report
-from .plots import conclusion_of
 from .preparing import baseline_folder, typed_name
 
 if TYPE_CHECKING:

@@ -23,6 +23,7 @@ from ..summary.goals import column_in_goal
 from .computed import trial_of
 from .derived import shared_by_cells
 from .fields import check_takes_axes
+from .parts import axes_of_parts, check_parts
 from .plots import check_plots
 from .preparing import check_cells
 from .skipping import skipped_of
@@ -43,6 +44,7 @@ def check(sweep: Sweep) -> None:
     _check_metrics(sweep)
     if not sweep.command:  # Sweep.of has checked them against the script's own axes, which an override may remove
         check_plots(sweep)
+        check_parts(sweep.parts, sweep.grid)
 
 
 def error_for_compute(sweep: Sweep, refused: str) -> UsageError:
@@ -55,6 +57,8 @@ def _check_metrics(sweep: Sweep) -> None:
     if sweep.measure is not None or sweep.compute is not None:
         return  # the names of the script's own metrics are known only after a trial has run
     check_metric(sweep.metric)
+    for name in (model.metric for model in sweep.expected):
+        check_metric(name)
     for threshold in sweep.thresholds:
         check_metric(column_in_goal(threshold.metric))
     if sweep.precision is not None:
@@ -71,7 +75,7 @@ def cell_at(sweep: Sweep, point: Point, overrides: Sequence[str], shared: Shared
     """Return the cell at a point. The point may lie outside the grid, as those that a search adds do."""
     faults = fault_axes(sweep, overrides)
     own = {name: [value] for name, value in point.items() if not faults.has(name)}
-    (plain,) = expand(own, within(shared, sweep.trial or trial_of), parts=sweep.parts)
+    (plain,) = expand(own, within(shared, sweep.trial or trial_of), parts=axes_of_parts(sweep.parts))
     return faults.cell(plain, point)
 
 
@@ -114,7 +118,8 @@ def _cells_without_faults(
     grid = override(own, measured.overrides) | measured.files
     check_names(grid, {name: own[name] for name in sweep.named if name in own})
     check_takes_axes(sweep, grid)
-    cells = expand(grid, sweep.trial or trial_of, sweep.where, sweep.enough, sweep.parts, own, refused)
+    parts = axes_of_parts(sweep.parts)
+    cells = expand(grid, sweep.trial or trial_of, sweep.where, sweep.enough, parts, own, refused)
     if sweep.waits is not None:
         cells = [replace(cell, waits=sweep.waits(**cell.point)) for cell in cells]
     if sweep.live_where is None:

@@ -14,6 +14,7 @@ from ..plugins import protocol_names
 from ..provenance import ROOT
 from ..results.grid import in_seconds, resolve
 from ..units import listed, parse_duration, rounded_duration, seconds
+from .parts import axes_of_parts
 
 if TYPE_CHECKING:
     from .api import Sweep
@@ -56,7 +57,7 @@ def _typed(name: str, value: Any) -> str:
 def _notes(sweep: Sweep, name: str, values: Sequence[Any]) -> list[str]:
     """What the declaration says about an axis beyond its meaning."""
     notes = []
-    if parts := [part for part, axes in sweep.parts.items() if name in axes]:
+    if parts := [part for part, axes in axes_of_parts(sweep.parts).items() if name in axes]:
         notes.append(f"Used only in the part{'s' * (len(parts) > 1)} {listed(parts)}.")
     if name in sweep.named:
         notes.append("It has no other values.")

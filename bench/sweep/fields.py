@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any
 from ..errors import UsageError
 from ..spec.declaration import listed_values
 from ..summary.thresholds import Threshold
+from .overlay import Model
 
 if TYPE_CHECKING:
     from .api import Sweep
@@ -17,7 +18,7 @@ if TYPE_CHECKING:
 TEXTS = ("biases", "named", "faults", "stated", "conditions", "variants", "show", "choose", "shares", "maximised")
 DICTIONARIES = {
     "grid": "{'nodes': [3, 5]}",
-    "parts": "{'PART': ['AXIS']}",
+    "parts": "{'NAME': Part(show=['METRIC'])}",
     "files": "{'AXIS': FromFile(...)}",
     "axes": "{'AXIS': 'Its description.'}",
     "titles": "{'METRIC': 'its title'}",
@@ -25,7 +26,7 @@ DICTIONARIES = {
 """Each with an example."""
 OF_A_CELL = ("where", "live_where", "enough", "waits")
 """The functions that get the value of every axis as a keyword argument."""
-OF_RESULTS = {"measure": ("result", "record"), "conclude": ("result",)}
+OF_RESULTS = {"measure": ("result", "record"), "conclude": ("result",), "lead": ("found",)}
 """The functions that get positional arguments, with the names of those."""
 
 
@@ -37,6 +38,7 @@ def as_lists(sweep: Sweep) -> dict[str, tuple[Any, ...]]:
     """
     lists = {name: _listed(sweep, name, str, "text") for name in TEXTS}
     lists["thresholds"] = _listed(sweep, "thresholds", Threshold, "a Threshold, as in Threshold('p99', at_most=0.1)")
+    lists["expected"] = _listed(sweep, "expected", Model, "a Model, as in Model('paper', 'p50_s', lambda nodes: 0.1)")
     return {name: values for name, values in lists.items() if not isinstance(getattr(sweep, name), list | tuple)}
 
 

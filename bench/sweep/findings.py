@@ -1,18 +1,24 @@
-"""The steps around :mod:`.comparisons` that conclusions share: which trials count, and which setting did best."""
+"""What a script's own sentence may rest on: the values of the report's table, and the ties between them."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
 from msgspec.structs import replace
 
-from ..results.grid import show
+from ..errors import unknown_name
+from ..report.sentences.numbers import estimate_text
+from ..results.grid import frozen, show
+from ..results.result import SweepResult
 from ..stats import wording
 from ..stats.contest import best_of
 from ..stats.decision import ANSWER
 from ..stats.sample import Sample
+from ..summary import Estimate, Group, Measure, summarize
+from ..summary.cells import leading
+from ..summary.metrics import columns_named
 from ..units import listed
 from .panels import one_world
 
@@ -20,7 +26,96 @@ if TYPE_CHECKING:
     import pandas as pd
 
     from ..results.answer import Comparison
-    from ..results.result import SweepResult
+
+
+class NotShown(Exception):
+    """The trials do not support the script's sentence, so the sweep's own answer takes its place."""
+
+
+@dataclass(frozen=True)
+class Value:
+    """One metric of one cell. In an f-string it reads as in the table, with its unit.
+
+    Attributes:
+        value: the number, in seconds if it is a time. It is the median over trials, or the share over all of them.
+        point: the cell's value of each axis.
+    """
+
+    value: float
+    point: dict[str, Any]
+    measure: Measure = field(repr=False)
+    estimate: Estimate = field(repr=False)
+
+    def __str__(self) -> str:
+        return estimate_text(self.measure, self.estimate)
+
+    def __lt__(self, other: Value) -> bool:
+        return self.value < other.value
+
+    def at(self, axis: str) -> str:
+        """Return the cell's value of an axis as the table writes it."""
+        return show(axis, self.point[axis])
+
+    def beats(self, other: Value) -> bool:
+        """Return whether the trials show that this cell is better than the other."""
+        return self.measure.beats(self.estimate, other.estimate)
+
+
+class Findings:
+    """The results of a sweep, for its ``lead``. Keyword arguments select cells by a value or a list of values.
+
+    The command line may leave out the cells that a sentence is about. A method then raises :class:`NotShown`.
+    """
+
+    def __init__(self, result: SweepResult) -> None:
+        self._result, self._summary = result.judged, summarize(result)
+
+    def of(self, metric: str, /, **where: Any) -> Value:
+        """Return the metric of the one cell with these values."""
+        found = self.every(metric, **where)
+        self.require(len(found) == 1)
+        return found[0]
+
+    def every(self, metric: str, /, **where: Any) -> list[Value]:
+        """Return the metric of each cell with these values that measured it. ``min`` and ``max`` take the list."""
+        groups = self._groups(where)
+        trials = [trial for group in self._summary.groups for trial in group.trials]
+        measure = self._summary.goal.measure(columns_named([metric], trials)[0], trials)
+        estimates = ((group, group.estimate(measure)) for group in groups)
+        found = [Value(each.value, dict(group.cell), measure, each) for group, each in estimates if each is not None]
+        self.require(bool(found))
+        return found
+
+    def trials(self, **where: Any) -> pd.DataFrame:
+        """Return the complete trials of these cells as rows of :meth:`SweepResult.frame`, for counts over trials."""
+        groups, points = self._groups(where), self._result.description.points
+        wanted = [_frozen(group.cell) for group in groups]
+        cells = [at for at, point in enumerate(points) if _frozen(point) in wanted]
+        rows = self._result.complete()
+        return rows[rows["cell"].isin(cells) & (rows["runtime"] == groups[0].runtime)]
+
+    def require(self, holds: bool) -> None:
+        """Leave the answer to the sweep unless this holds, such as ``one.beats(other)``."""
+        if not holds:
+            raise NotShown
+
+    def _groups(self, where: dict[str, Any]) -> list[Group]:
+        """The matching cells that have numbers, all from one runtime."""
+        for axis in where:
+            if axis not in (*self._result.axes, "runtime"):
+                raise unknown_name("axis", axis, self._result.axes)
+
+        def matches(group: Group) -> bool:
+            point = {"runtime": group.runtime, **_frozen(group.cell)}
+            return all(point[axis] in (each if isinstance(each, list) else [each]) for axis, each in where.items())
+
+        found = leading([group for group in self._summary.groups if matches(group)])
+        self.require(bool(found))
+        return found
+
+
+def _frozen(point: Any) -> dict[str, Any]:
+    return {axis: frozen(value) for axis, value in point.items()}
 
 
 def comparable(result: SweepResult, *metrics: str) -> pd.DataFrame:

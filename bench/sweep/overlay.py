@@ -2,21 +2,22 @@
 
 from __future__ import annotations
 
+import inspect
 import math
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import numpy as np
 from numpy.typing import ArrayLike
 
 from ..errors import UsageError
-from ..metrics.declaration import RATE, unit_of
-from ..report.plotting.labels import as_typed
-from ..report.plotting.sides import Side, Unit
-from ..results.grid import Point, axis_title, describe, show
+from ..results.grid import UNUSED, Point, axis_title, describe
+from ..results.presentation import Expected
 from ..results.result import Panel, SweepResult, check_metric, observed
 from ..stats.intervals import Interval, interval
+from ..summary import Estimate, Group, Measure, measure
+from ..summary.metrics import Reading
 from ..theory.divergence import Divergence, divergence
 
 if TYPE_CHECKING:
@@ -26,12 +27,12 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True)
 class Model:
-    """What a formula says of a metric.
+    """What a formula or a paper says of a metric.
 
     Attributes:
         name: what it is, for people: ``queueing at the leader (M/D/1)``.
         metric: the column it predicts.
-        predict: called with the values of a cell's axes by name; returns the predicted number, or samples of what a
+        predict: called with those of a cell's axes that it names; returns the predicted number, or samples of what a
             trial will show; None where it has nothing to say.
         source: where it is from.
     """
@@ -40,6 +41,33 @@ class Model:
     metric: str
     predict: Callable[..., ArrayLike | float | None]
     source: str = ""
+
+    def at(self, point: Point) -> np.ndarray | None:
+        """Return what it predicts for a cell. It says nothing of a part that lacks one of the axes that it names."""
+        parameters = inspect.signature(self.predict).parameters
+        takes_all = any(each.kind == each.VAR_KEYWORD for each in parameters.values())
+        given = {axis: value for axis, value in point.items() if takes_all or axis in parameters}
+        if any(point[axis] == UNUSED for axis in given if axis in parameters):
+            return None
+        said = self.predict(**given)
+        return None if said is None else np.atleast_1d(np.asarray(said, dtype=float))
+
+    def stored(self, points: Sequence[Point]) -> Expected:
+        """Return its finite medians for these cells.
+
+        Raises:
+            UsageError: it fails for one of them.
+        """
+        values = []
+        for point in points:
+            try:
+                said = self.at(point)
+            except Exception as error:
+                cause = f"{type(error).__name__}: {error}"
+                raise UsageError(f"the model {self.name!r} fails at {describe(point)}: {cause}") from error
+            if said is not None and math.isfinite(middle := float(np.median(said))):
+                values.append((point, middle))
+        return Expected(self.name, self.metric, tuple(values), self.source)
 
 
 @dataclass(frozen=True)
@@ -124,8 +152,8 @@ class Overlay:
         return Panel(
             title=f"{axis_title(self.model.metric).capitalize()} against a model: {self.model.name}",
             caption="Points: medians over trials with their 95% intervals (of up to 5 trials, their range). "
-            f"Lines: the model. {self.sentence()}",
-            draw=lambda: _draw(self.cells, x, self.model.metric, Side(label=y_label or ""), log),
+            f"Dotted lines: the model. {self.sentence()}",
+            draw=lambda: _draw(self.cells, self.model, x, y_label or "", log),
         )
 
 
@@ -136,7 +164,7 @@ def overlay(
 
     Args:
         source: a sweep's result; or a frame with columns for the axes, ``runtime``, ``trial`` and the metric.
-        model: with which ``predict`` takes all axes as keywords.
+        model: the formula.
         axes: names of the axes; taken from a sweep's result.
         runtime: ``sim`` or ``ray``.
 
@@ -154,11 +182,10 @@ def overlay(
     cells = []
     for _, group in rows.groupby(list(axes), sort=False):
         point: Point = {name: group[name].iloc[0] for name in axes}
-        said = model.predict(**point)
+        predicted = model.at(point)
         values = (observed(group, model.metric) if "trial" in group else group[model.metric]).dropna()
-        if said is None or not len(values):
+        if predicted is None or not len(values):
             continue
-        predicted = np.atleast_1d(np.asarray(said, dtype=float))
         middle = float(np.median(predicted))
         found = None
         if middle and math.isfinite(middle) and np.isfinite(values).all():
@@ -167,57 +194,29 @@ def overlay(
     return Overlay(model, tuple(cells))
 
 
-def _draw(cells: Sequence[Compared], x: str, metric: str, side: Side, log: bool) -> Figure:
-    from matplotlib.figure import Figure
-    from matplotlib.lines import Line2D
-    from matplotlib.ticker import LogLocator, NullFormatter
+def _draw(cells: Sequence[Compared], model: Model, x: str, y_label: str, log: bool) -> Figure:
+    from ..report.plotting.draw import for_page
+    from ..report.plotting.plot import LINE, Plot, is_number, varying
+    from ..report.plotting.sides import LOG, Side
 
-    from ..report.drawings.theme import HEIGHT, INK, WIDTH
-    from ..report.plots import style
-    from ..report.plotting.points import unit_of_axis
-    from ..report.plotting.scales import plain_number
+    groups = tuple(_tabulated(each, model) for each in cells)
+    by = tuple(axis for axis in varying(groups) if axis != x)
+    positive = all(is_number(group.point[x]) and group.point[x] > 0 for group in groups)
+    sides = Side(scale=LOG * (log and positive)), Side(label=y_label, scale=LOG * log)
+    return for_page(Plot(LINE, groups, (measure(model.metric),), x, by=by, x_side=sides[0], y_sides=sides[1:]).fitted())
 
-    values = list(dict.fromkeys(each.point[x] for each in cells))
-    numbers = all(isinstance(value, (int, float, np.number)) and not isinstance(value, bool) for value in values)
-    x_unit = Unit.of(RATE if x == "rate" else unit_of_axis(x), values) if numbers else Unit()
-    y_unit = Unit.of(unit_of(metric), (each.measured.estimate for each in cells), side)
-    place: dict[Any, float] = {value: float(value * x_unit.factor if numbers else i) for i, value in enumerate(values)}
-    groups: dict[str, list[Compared]] = {}
-    for each in cells:
-        groups.setdefault(describe({n: v for n, v in each.point.items() if n != x}), []).append(each)
-    with style() as palette:
-        figure = Figure(figsize=(WIDTH, HEIGHT))
-        axes = figure.subplots()
-        for i, (_, group) in enumerate(groups.items()):
-            colour = palette[i % len(palette)]
-            group = sorted(group, key=lambda each: place[each.point[x]])
-            model = [(place[c.point[x]], c.predicted * y_unit.factor) for c in group if math.isfinite(c.predicted)]
-            axes.plot([at for at, _ in model], [up for _, up in model], color=colour, linewidth=1.3, zorder=3)
-            for each in group:
-                at, found = place[each.point[x]], each.measured
-                if found.known and math.isfinite(found.high):
-                    ends = [found.low * y_unit.factor, found.high * y_unit.factor]
-                    axes.plot([at, at], ends, color=colour, linewidth=1.6, zorder=4)
-                if math.isfinite(found.estimate):
-                    axes.plot([at], [found.estimate * y_unit.factor], "o", color=colour, markersize=4.5, zorder=5)
-        if log:
-            axes.set_yscale("log")
-            for axis in (axes.yaxis, axes.xaxis) if numbers and min(place.values()) > 0 else (axes.yaxis,):
-                if axis is axes.xaxis:
-                    axes.set_xscale("log")
-                axis.set_major_locator(LogLocator(base=10, subs=(1.0, 2.0, 5.0)))
-                axis.set_major_formatter(plain_number)
-                axis.set_minor_formatter(NullFormatter())
-        else:
-            axes.set_ylim(bottom=0)
-        if not numbers:
-            axes.set_xticks(range(len(values)), [show(x, value) for value in values])
-        axes.set_xlabel(x_unit.label(axis_title(x)))
-        axes.set_ylabel(y_unit.label(axis_title(metric)))
-        handles = [
-            Line2D([], [], marker="o", linestyle="", color=palette[i % len(palette)], label=name or "measured")
-            for i, name in enumerate(groups)
-        ]
-        handles.append(Line2D([], [], color=INK, linewidth=1.3, label="model"))
-        figure.legend(handles=handles, loc="outside upper left", ncols=3, handlelength=1.6, columnspacing=1.4)
-        return as_typed(figure)
+
+@dataclass(frozen=True, eq=False)
+class _Tabulated(Group):
+    """A cell of which only one estimate is known, because it came from a frame and not from trials."""
+
+    found: Estimate | None = None
+
+    def estimate(self, measure: Measure) -> Estimate | None:
+        return self.found
+
+
+def _tabulated(cell: Compared, model: Model) -> Group:
+    point = {axis: value.item() if isinstance(value, np.generic) else value for axis, value in cell.point.items()}
+    found = Estimate.of(Reading(value, value, value) for value in cell.values)
+    return _Tabulated(point, "", (), variant="measured", expected={(model.metric, "model"): cell.predicted}, found=found)

@@ -8,10 +8,8 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
 from ..errors import UsageError, unknown_name
-from ..report.sentences.conclusions import concluded
-from ..results.files import warn_once
-from ..results.grid import resolve
-from ..results.result import Conclusion, SweepResult
+from ..results.grid import frozen, resolve
+from ..results.result import Panel, SweepResult
 from ..summary.clients import PARTS
 from ..summary.metrics import column_of
 from ..trial.capacity import MAX
@@ -21,25 +19,57 @@ if TYPE_CHECKING:
     from .api import Sweep
 
 EXAMPLE = "plots=[{'x': 'nodes', 'y': 'p99'}]"
+WORDS = ("title", "caption")
+"""The arguments of a script's plot that :func:`bench.plot` does not have."""
 
 
-def conclusion_of(sweep: Sweep, result: SweepResult) -> tuple[Conclusion, str | None]:
-    """As :func:`bench.report.sentences.conclusions.concluded`, with the sweep's plots before those of its conclusion.
+def script_panels(plots: Sequence[Mapping[str, Any]], result: SweepResult) -> tuple[list[Panel], list[str]]:
+    """Return the plots that fit the trials, and a note for each other one.
 
-    A plot that does not fit the trials is left out with a note. An override may have left its axis only one value.
+    The command line may have left an axis only one value. A plot of cells that it left out needs no note.
     """
-    conclusion, problem = concluded(result, sweep.conclude)
-    if not sweep.plots or not any(row.result.trial == "complete" for row in result.rows):
-        return conclusion, problem
     from ..report.plotting.draw import panel
     from ..report.plotting.request import requested
 
     panels = []
-    problems = _each(sweep.plots, lambda request: panels.append(panel(requested(result, request))))
-    notes = [f"The report leaves out {each}." for each in problems]
-    for note in notes:
-        warn_once(note, result.folder)
-    return replace(conclusion, panels=(*panels, *conclusion.panels), details=(*conclusion.details, *notes)), problem
+
+    def add(request: Request, words: Mapping[str, str]) -> None:
+        if (fitting := _within(request, result)) is not None:
+            drawn = panel(requested(result, fitting))
+            caption = f"{words.get('caption', '')} {drawn.caption}".strip()
+            panels.append(Panel(words.get("title", drawn.title), caption, drawn.draw))
+
+    return panels, [f"The report leaves out {each}." for each in _each(plots, add)]
+
+
+def _within(request: Request, result: SweepResult) -> Request | None:
+    """The request without the axes that have only one value in this run; None if none of its cells ran."""
+    points = [row.point for row in result.rows]
+    values = {axis: list(dict.fromkeys(frozen(point[axis]) for point in points)) for axis in result.axes}
+
+    def axis_of(name: str) -> str:
+        return name if name in values else f"{name}_s"
+
+    where = {}
+    for name, given in request.where.items():
+        if (known := values.get(axis_of(name))) is None:
+            where[name] = given
+            continue
+        ran = [each for each in (given if isinstance(given, list) else [given]) if _ran(axis_of(name), each, known)]
+        if not ran:
+            return None
+        where |= {name: ran if isinstance(given, list) else given} if len(known) > 1 else {}
+    by = [name for name in request.by if len(values.get(axis_of(name), ())) != 1]
+    return replace(request, where=where, by=by)
+
+
+def _ran(axis: str, given: Any, known: Sequence[Any]) -> bool:
+    from ..report.plotting.request import selected
+
+    try:
+        return bool(selected(axis, [given], known))
+    except UsageError:
+        return False
 
 
 def check_plots(sweep: Sweep) -> None:
@@ -57,7 +87,7 @@ def check_plots(sweep: Sweep) -> None:
     def is_axis(name: str) -> bool:
         return not {name, f"{name}_s", name.removesuffix("_s")}.isdisjoint(axes)
 
-    def check(request: Request) -> None:
+    def check(request: Request, _: Mapping[str, str]) -> None:
         check_request(request)
         for name in (*request.by, *request.where):
             if not is_axis(name):
@@ -77,16 +107,17 @@ def check_plots(sweep: Sweep) -> None:
         raise UsageError(problem)
 
 
-def _each(plots: Sequence[Any], use: Callable[[Request], None]) -> list[str]:
-    """Call ``use`` with the request of each plot, and return the errors."""
+def _each(plots: Sequence[Any], use: Callable[[Request, Mapping[str, str]], None]) -> list[str]:
+    """Call ``use`` with the request and the words of each plot, and return the errors."""
     from ..report.plotting.request import request_of
 
-    keywords = list(inspect.signature(request_of).parameters)
+    keywords = [*inspect.signature(request_of).parameters, *WORDS]
     problems = []
     for at, plot in enumerate(plots):
         try:
             _check_arguments(plot, keywords)
-            use(request_of(**plot))
+            words = {name: plot[name] for name in WORDS if name in plot}
+            use(request_of(**{name: each for name, each in plot.items() if name not in WORDS}), words)
         except UsageError as error:
             problems.append(f"plots[{at}]: {error}")
     return problems

@@ -25,9 +25,9 @@ from ..results.result import SweepResult
 from ..results.store import Description, Row, RunFolder
 from ..spec.sweep_options import Options
 from ..trial import Trial
+from .concluding import conclusion_of
 from .digests import grid_digest, measure_digest, script_digest
 from .expanding import cell_at, expand_grid
-from .plots import conclusion_of
 from .published import (
     ORIGIN,
     PROVENANCE,

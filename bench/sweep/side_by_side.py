@@ -52,7 +52,7 @@ def panel(frame: pd.DataFrame, axis: str, x_label: str, metrics: Sequence[Plotte
         from matplotlib.figure import Figure
 
         from ..report.drawings.theme import INK, PAPER, WIDTH
-        from ..report.plots import style
+        from ..report.plotting.style import style
 
         values, worlds = list(frame[axis].unique()), _worlds(frame)
         width = 0.8 / len(worlds)

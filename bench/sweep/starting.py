@@ -18,6 +18,7 @@ from .expanding import cell_at, fault_axes
 from .phases import Phases
 from .planning import calibration_of, plan, precision_of, shown_columns
 from .preparing import check_installed, check_resumed, check_rights, stated_by
+from .presenting import presentation
 
 if TYPE_CHECKING:
     from .api import Sweep
@@ -50,7 +51,6 @@ def run(sweep: Sweep, options: Options, script: str) -> SweepResult:
         seeds=options.seeds or 0,
         live=options.live or 0,
         budget_s=options.budget_s,
-        metric=sweep.metric,
         biases=tuple(sweep.biases),
         read=read_lines(options.overrides, sweep.files, sweep.grid),
         calibration=calibration,
@@ -65,11 +65,8 @@ def run(sweep: Sweep, options: Options, script: str) -> SweepResult:
         resume=resuming.command_of(sweep.command, options),
         conditions=(*sweep.conditions, *faults.grid),
         variants=tuple(sweep.variants),
-        choose=tuple(sweep.choose),
-        titles=dict(sweep.titles),
-        shares=tuple(sweep.shares),
-        maximised=tuple(sweep.maximised),
         derived=grid.shared.values,
+        **presentation(sweep, [cell.point for cell in cells]),
     )
     for sentence in changes(options, grid.shared.values):
         print(sentence)

@@ -154,7 +154,7 @@ def panel(df: pd.DataFrame) -> Panel:
         from matplotlib.ticker import FuncFormatter, NullFormatter
 
         from bench.report.drawings.theme import HEIGHT, WIDTH
-        from bench.report.plots import style
+        from bench.report.plotting.style import style
 
         rows = usable(df)
         rows = rows.assign(**{RATE: rows["throughput_ops_s"], LATENCY: rows["p50_s"] * 1e3})

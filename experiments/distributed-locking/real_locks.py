@@ -122,7 +122,7 @@ def outcomes(df: pd.DataFrame) -> Figure:
     from matplotlib.figure import Figure
 
     from bench.report.drawings.theme import WIDTH
-    from bench.report.plots import style
+    from bench.report.plotting.style import style
 
     locks, faults = list(df["lock"].unique()), [fault for fault in FAULTS if fault in set(df["fault"])]
     worst = df.assign(rank=df["two_holders"].mask(df["fence"] & (df["lost"] > 0), 2)).groupby(["lock", "fault"])["rank"]

@@ -70,7 +70,7 @@ def timelines(cells: list[tuple[str, bool]]) -> Figure:
     from matplotlib.figure import Figure
 
     from bench.report.drawings.theme import INK, WIDTH
-    from bench.report.plots import style
+    from bench.report.plotting.style import style
 
     with style() as palette:
         figure = Figure(figsize=(WIDTH, 1.2 + 0.45 * len(cells)))

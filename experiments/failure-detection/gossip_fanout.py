@@ -176,8 +176,8 @@ def price(means: pd.DataFrame) -> Panel:
         from matplotlib.figure import Figure
 
         from bench.report.drawings.theme import INK
-        from bench.report.plots import style
         from bench.report.plotting.scales import plain_log
+        from bench.report.plotting.style import style
 
         x = np.linspace(0.02, 5, 100)
         known = [PUBLISHED[place] for place in means.index if place in PUBLISHED]

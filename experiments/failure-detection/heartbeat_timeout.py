@@ -98,8 +98,8 @@ def trade_off(df: pd.DataFrame) -> Panel:
         from matplotlib.lines import Line2D
 
         from bench.report.drawings.theme import INK, PAPER
-        from bench.report.plots import style
         from bench.report.plotting.scales import plain_log
+        from bench.report.plotting.style import style
 
         cells = df.groupby(["detector", "network"]).agg({"detection_s": "median", "mistakes": "mean"}).reset_index()
         with style() as palette:

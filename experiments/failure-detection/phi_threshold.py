@@ -161,7 +161,7 @@ def panel(found: pd.DataFrame, networks: list[str]) -> Panel:
         from matplotlib.ticker import FuncFormatter, LogLocator, NullLocator
 
         from bench.report.drawings.theme import INK, PAPER
-        from bench.report.plots import style
+        from bench.report.plotting.style import style
 
         with style() as palette:
             figure = Figure(figsize=(5.4, 2.7 * len(networks)))

@@ -101,8 +101,8 @@ def panel(df: pd.DataFrame) -> Panel:
         from matplotlib.figure import Figure
 
         from bench.report.drawings.theme import INK
-        from bench.report.plots import style
         from bench.report.plotting.scales import plain_log
+        from bench.report.plotting.style import style
 
         with style() as palette:
             figure = Figure(figsize=(5.4, 5.6))

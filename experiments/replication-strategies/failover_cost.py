@@ -149,7 +149,7 @@ def _panel(df: pd.DataFrame) -> Panel:
         from matplotlib.figure import Figure
 
         from bench.report.drawings.theme import GRID, WIDTH
-        from bench.report.plots import style
+        from bench.report.plotting.style import style
 
         rows = list(df.groupby(["system", "setting"], sort=False, observed=True))
         with style() as palette:

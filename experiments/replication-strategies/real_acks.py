@@ -111,7 +111,7 @@ def _panel(df: pd.DataFrame) -> Panel:
         from matplotlib.figure import Figure
 
         from bench.report.drawings.theme import WIDTH
-        from bench.report.plots import style
+        from bench.report.plotting.style import style
 
         settings = list(dict.fromkeys(df["setting"]))
         with style() as palette:

@@ -40,8 +40,8 @@ def _faults(df: pd.DataFrame) -> Figure:
     from matplotlib.figure import Figure
 
     from bench.report.drawings.theme import WIDTH
-    from bench.report.plots import style
     from bench.report.plotting.scales import plain_log
+    from bench.report.plotting.style import style
 
     faults = df["injected"].dropna().clip(lower=1)
     with style() as palette:

@@ -70,7 +70,7 @@ def _seeds(listed: pd.DataFrame) -> Figure:
     from matplotlib.figure import Figure
 
     from bench.report.drawings.theme import WIDTH
-    from bench.report.plots import style
+    from bench.report.plotting.style import style
 
     bins = [next((name for name, most in SEEDS.items() if seed and seed <= most), NONE) for seed in listed["seed"]]
     with style() as palette:

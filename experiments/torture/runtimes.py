@@ -209,7 +209,7 @@ def panel(pairs: Sequence[Pair]) -> Panel:
         from matplotlib.figure import Figure
 
         from bench.report.drawings.theme import WIDTH
-        from bench.report.plots import style
+        from bench.report.plotting.style import style
 
         with style() as palette:
             figure = Figure(figsize=(WIDTH, 1.7 * WIDTH))

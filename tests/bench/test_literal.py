@@ -21,9 +21,8 @@ from bench.cli import main
 from bench.console import Console
 from bench.literal import escaped_output, from_cell, print_json, to_cell, to_csv
 from bench.network.measured import network_of
-from bench.report import plots
 from bench.report.pages import downloads
-from bench.report.plotting import fonts
+from bench.report.plotting import fonts, pictures
 from bench.report.render import draw as draw_panels
 from bench.results.result import Panel
 from bench.runtime.measure import files
@@ -140,17 +139,17 @@ def test_legends_have_labels_as_typed_also_when_the_user_saves_the_figure() -> N
 @pytest.mark.filterwarnings("error:Glyph")
 def test_control_characters_along_an_axis_are_drawn_as_escapes() -> None:
     figure = plots.stacked([("_part", [1.0])], ["a\x1b"], x_label="")
-    assert texts(plots.to_svg(figure, "title", "p")) >= {r"a\x1b", "_part"}
+    assert texts(pictures.to_svg(figure, "title", "p")) >= {r"a\x1b", "_part"}
 
 
 @pytest.mark.filterwarnings("error")
 def test_letters_that_the_font_lacks_get_one_note_and_only_in_a_png(capsys: pytest.CaptureFixture[str]) -> None:
     fonts._note.cache_clear()
     figure = plots.stacked([("東京", [1.0, 2.0])], ["大阪", "서울"], x_label="")
-    assert texts(plots.to_svg(figure, "title", "p")) >= {"大阪", "서울"}
+    assert texts(pictures.to_svg(figure, "title", "p")) >= {"大阪", "서울"}
     assert capsys.readouterr().err == ""
-    plots.to_png(figure)
-    plots.to_png(figure)
+    pictures.to_png(figure)
+    pictures.to_png(figure)
     assert capsys.readouterr().err.count("\n") == 1
 
 

@@ -53,7 +53,7 @@ def result_of(sweep: Sweep, rows: Sequence[Row]) -> SweepResult:
 
 def concluded(name: str, result: SweepResult) -> Conclusion:
     """What the script makes of it, after the judge's choice if it asks for one; all its figures can be drawn."""
-    from bench.report.plots import style
+    from bench.report.plotting.style import style
 
     sweep: Sweep = script(name).sweep
     if sweep.choose:

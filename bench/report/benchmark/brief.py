@@ -22,6 +22,7 @@ from ..sentences.numbers import estimate_text, value_text
 from ..tables import model
 from .table import (
     axis_columns,
+    expected_columns,
     harmless_cell,
     is_harmless,
     legend_of,
@@ -275,7 +276,7 @@ def _table(summary: Summary, fields: Sequence[_Field], chosen: Collection[Group]
     leading = [at for at, row in enumerate(rows) if any(group in chosen for group in row)]
     by_column = not all(group in chosen for at in leading for group in rows[at])
     ranked = (_ranked(fields, summary) or fields)[0]
-    for each in fields:
+    for each in _with_expected(fields, groups):
         if not across or each.of_setting:
             columns.append((Column(each.heading), [each.cells[row[0]] for row in rows]))
         elif each.heading == VERDICT and each.metric is None:
@@ -287,6 +288,15 @@ def _table(summary: Summary, fields: Sequence[_Field], chosen: Collection[Group]
     said += [f"{len(rows)} of {len(every):,} rows are shown; the report has all."] * (len(rows) < len(every))
     cells = [list(row) for row in zip(*(cells for _, cells in columns), strict=True)]
     return Table([column for column, _ in columns], cells, " ".join(said), () if by_column else tuple(leading), labels)
+
+
+def _with_expected(fields: Sequence[_Field], groups: Sequence[Group]) -> list[_Field]:
+    """The fields, each metric followed by what papers and formulas say of it."""
+    found = []
+    for each in fields:
+        columns = expected_columns(each.metric, groups) if each.metric else []
+        found += [each, *(_Field(name, dict(zip(groups, cells, strict=True))) for name, cells in columns)]
+    return found
 
 
 def _across(

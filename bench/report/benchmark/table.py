@@ -53,6 +53,7 @@ def scores_of(
     for measure in measures:
         heading = "harm: " * measure.harm + measure.title
         columns.append((heading, [metric_cell(measure, group) for group in groups]))
+        columns += expected_columns(measure, groups)
     trials = [each for group in groups for each in group.trials]
     if any(each.capacity for each in trials):
         columns.append(("limit", [Cell(limit_text(group.trials)) for group in groups]))
@@ -148,6 +149,16 @@ def metric_cell(measure: Measure, group: Group) -> Cell:
         bad, text = True, f"{text} {DAGGER}"
         text += f" {waited}/{len(group.counted)}" * (waited < len(group.counted))
     return Cell(text, look="amber harm" if bad and measure.harm else "amber" * bad, below=below)
+
+
+def expected_columns(measure: Measure, groups: Sequence[Group]) -> list[tuple[str, list[Cell]]]:
+    """A column for each paper or formula that has a value of this metric for one of these cells."""
+
+    def cell(value: float | None) -> Cell:
+        return Cell("-", look="faint") if value is None else Cell(value_text(measure, value))
+
+    keys = dict.fromkeys(key for group in groups for key in group.expected if key[0] == measure.name)
+    return [(f"{measure.title}, {key[1]}", [cell(group.expected.get(key)) for group in groups]) for key in keys]
 
 
 def _waited_for_a_fault(measure: Measure, group: Group) -> int:

@@ -12,9 +12,9 @@ from ...errors import UsageError
 from ...explanation.found import Explanation
 from ...results.result import SweepResult
 from ...results.table import Table
-from ..plots import on_white
 from ..plotting.panels import general_panels
 from ..plotting.panels import panels as first_panels
+from ..plotting.pictures import on_white
 from ..render import OWN, Kept, draw_png, kept_in, provenance_of
 from ..sentences import live, setup, single_trial
 from ..tables import explained, flagged, model

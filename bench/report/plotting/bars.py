@@ -9,7 +9,7 @@ from ..sentences.numbers import value_text
 from . import layout, marks
 from .layout import Look, Place
 from .plot import Plot
-from .points import Bottom, points_of, reach
+from .points import Bottom, expected_of, points_of, reach
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -39,7 +39,8 @@ def draw_bars(plot: Plot, look: Look) -> Figure:
         for at, metric in enumerate(plot.y):
             every, unit = points_of(plot, at, bottom), layout.y_unit(plot, at)
             for place in (each for each in places if each.metric == at):
-                layout.set_scale(place.axes, "y", reach(every), unit, span=math.inf, headroom=0.18)
+                heights = [*reach(every), *expected_of(plot, at, bottom)["y"]]
+                layout.set_scale(place.axes, "y", heights, unit, span=math.inf, headroom=0.18)
                 bottom.draw(place, (), look)
                 place.axes.tick_params(axis="x", length=0)
                 drawn += _draw_bars(place, every[every["panel"] == place.panel], plot, len(bottom.values), look)
@@ -62,7 +63,8 @@ def _draw_bars(place: Place, points: pd.DataFrame, plot: Plot, groups: int, look
     room = 72 * place.width / groups * FILLED / abreast  # in points
     texts = [marks.number(y, bound) for y, bound in zip(points["y"], points["bound"], strict=True)]
     size = min(look.font - 1, room / (0.68 * max(map(len, texts), default=1)))
-    drawn = []
+    factor, drawn = layout.y_unit(plot, place.metric).factor, []
+    mark_of = marks.expected(name for group in plot.groups for _, name in group.expected)
     for point, text in zip(points.to_dict("records"), texts, strict=True):
         x = point["x"] + (lines.index(point["line"]) - (abreast - 1) / 2) * width * (abreast > 1)
         y, exact = min(point["y"], top), math.isfinite(point["y"]) and not point["bound"]
@@ -81,6 +83,9 @@ def _draw_bars(place: Place, points: pd.DataFrame, plot: Plot, groups: int, look
             drawn.append(marks.draw(axes, x, top, marks.OFF_SCALE, look))
         if point["bound"]:
             drawn.append(marks.draw(axes, x, max(y, floor), marks.bound(0, point["bound"]), look))
+        for (metric, name), value in point["group"].expected.items():
+            if metric == plot.y[place.metric].name:
+                drawn.append(marks.draw(axes, x, value * factor, mark_of[name], look))
         for flag in marks.flags_of(point["group"], plot.y[place.metric]):
             middle = axes.transScale.inverted().transform(axes.transScale.transform([(x, floor), (x, end)]).mean(0))
             drawn.append(marks.draw(axes, x, middle[1], flag, look))

@@ -10,9 +10,9 @@ from ...history.emitted import Events
 from ...results.result import Panel, SweepResult
 from ...units import plural
 from ..drawings.theme import INK, WIDTH
-from ..plots import style
 from ..sentences.single_trial import only, stored_events
 from ..tables.model import seconds_text
+from .style import style
 
 if TYPE_CHECKING:
     from matplotlib.figure import Figure

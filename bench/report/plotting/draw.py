@@ -12,7 +12,6 @@ from ...summary import Group, clients, measure
 from ...summary.cells import LOADS, point_text
 from ...summary.disturbance import disturbances_of
 from ...units import listed
-from ..plots import style
 from .bars import draw_bars
 from .cdf import as_points, draw_cdf
 from .courses import faults_of, typical
@@ -23,6 +22,7 @@ from .layout import Look
 from .lines import draw_lines
 from .means import Averaged
 from .plot import BAR, CDF, HEAT, LINE, TIME, Plot
+from .style import style
 from .timeline import draw_timeline
 
 if TYPE_CHECKING:
@@ -44,14 +44,15 @@ def draw(plot: Plot, look: Look) -> Figure:
     return draw_as_typed(lambda: KINDS[plot.kind](plot, look))
 
 
+def for_page(plot: Plot) -> Figure:
+    """The figure of a plot in the style of a page."""
+    with style():
+        return draw(plot, Look())
+
+
 def panel(plot: Plot) -> Panel:
     """A plot for a page."""
-
-    def for_page() -> Figure:
-        with style():
-            return draw(plot, Look())
-
-    return Panel(title_of(plot), caption_of(plot), for_page)
+    return Panel(title_of(plot), caption_of(plot), lambda: for_page(plot))
 
 
 def title_of(plot: Plot) -> str:

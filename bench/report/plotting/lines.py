@@ -13,7 +13,7 @@ from ..sentences.numbers import value_text
 from . import layout, marks
 from .layout import Look, Place
 from .plot import Plot, is_ordered
-from .points import Bottom, points_of, reach, span_of
+from .points import Bottom, expected_of, points_of, reach, span_of
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -27,10 +27,11 @@ def draw_lines(plot: Plot, look: Look) -> Figure:
     drawn: list[marks.Mark] = []
     for at, metric in enumerate(plot.y):
         every, unit = points_of(plot, at, bottom), layout.y_unit(plot, at)
-        if plot.named_x:  # side by side, so that intervals do not hide each other
-            every["x"] += (every["line"].map(lines.index) - (len(lines) - 1) / 2) * min(0.12, 0.6 / len(lines))
+        expected = expected_of(plot, at, bottom)
+        for rows in (every, expected) if plot.named_x else ():  # side by side, so that intervals do not hide each other
+            rows["x"] += (rows["line"].map(lines.index) - (len(lines) - 1) / 2) * min(0.12, 0.6 / len(lines))
         for place in (each for each in places if each.metric == at):
-            layout.set_scale(place.axes, "y", reach(every), unit, span=span_of(metric, every, unit))
+            layout.set_scale(place.axes, "y", [*reach(every), *expected["y"]], unit, span=span_of(metric, every, unit))
             if not np.isfinite(every["y"].to_numpy(float)).any():
                 place.axes.set_yticks([])
             _room_for_arrows(place, every, unit.limits)
@@ -38,6 +39,7 @@ def draw_lines(plot: Plot, look: Look) -> Figure:
             labelled = place.axes.get_xlabel()
             if len(points := every[every["panel"] == place.panel]):
                 drawn += _draw_points(place, points, plot, bottom, look)
+            drawn += _draw_expected(place, expected, plot, bottom, look)
             place.axes.set_xlabel(labelled)
             layout.label_y(place, unit.label(metric.title), look)
         drawn += [marks.beyond(value_text(metric, math.inf))] * bool((every["y"] == math.inf).any())
@@ -103,6 +105,18 @@ def _draw_points(place: Place, points: pd.DataFrame, plot: Plot, bottom: Bottom,
         drawn += [marks.draw(axes, x, y, flag, look) for flag in flags]
     if plot.x_metric is not None and plot.x not in LOADS and len(exact):
         _name_points(place, exact, plot, look)
+    return drawn
+
+
+def _draw_expected(place: Place, expected: pd.DataFrame, plot: Plot, bottom: Bottom, look: Look) -> list[marks.Mark]:
+    """Draw the values of papers and formulas as dotted lines, in the colours of the lines that they belong to."""
+    colours, drawn = layout.line_styles(plot)["palette"], []
+    mark_of = marks.expected(name for group in plot.groups for _, name in group.expected)
+    for (line, name), rows in expected[expected["panel"] == place.panel].groupby(["line", "name"], sort=False):
+        colour, width = colours[line], 0.9 * is_ordered(bottom.values)
+        place.axes.plot(rows["x"], rows["y"], ":", color=colour, lw=width, zorder=3, scalex=False, scaley=False)
+        for x, y in zip(rows["x"], rows["y"], strict=True):
+            drawn.append(marks.draw(place.axes, x, y, mark_of[str(name)], look, colour))
     return drawn
 
 

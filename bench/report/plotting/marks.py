@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable
 from dataclasses import dataclass
+from itertools import cycle
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
@@ -50,6 +51,11 @@ def beyond(label: str, character: str = "↑") -> Mark:
     return Mark(label, character, size=1.0)
 
 
+def expected(names: Iterable[str]) -> dict[str, Mark]:
+    """A mark for the values of each paper or formula."""
+    return {name: Mark(name, character, size=0.9) for name, character in zip(dict.fromkeys(names), cycle("+×*"))}
+
+
 def bound(across: int, up: int) -> Mark:
     """An arrow from a bound towards the truth, whose direction is -1, 0 or 1 along each axis."""
     return Mark("upper bound" if across + up < 0 else "lower bound", (across, up), size=2.2)
@@ -61,6 +67,8 @@ def flags_of(group: Group, metric: Measure) -> list[Mark]:
 
 
 def _worst(group: Group) -> list[Mark]:
+    if not group.trials:
+        return []
     if any(trial.verdict == "invalid" for trial in group.trials):
         return [INVALID]
     if any(trial.harmful for trial in group.trials):

@@ -46,4 +46,7 @@ def _interval(values: np.ndarray) -> tuple[float, float]:
 
 def averaged(groups: Sequence[Group]) -> list[Group]:
     """The same cells, with means in place of medians."""
-    return [Averaged(group.point, group.runtime, group.trials, conditions=group.conditions) for group in groups]
+    return [
+        Averaged(group.point, group.runtime, group.trials, conditions=group.conditions, expected=group.expected)
+        for group in groups
+    ]

@@ -8,11 +8,11 @@ from typing import TYPE_CHECKING, Any
 from ...atomic import replacing
 from ...errors import UsageError
 from ...results.files import check_not_stored
-from ..plots import SETTINGS, quiet_seaborn
 from .draw import draw
 from .fonts import ignoring_missing_letters, noting_missing_letters
 from .layout import Look
 from .plot import Plot
+from .style import SETTINGS, quiet_seaborn
 
 if TYPE_CHECKING:
     from matplotlib.figure import Figure

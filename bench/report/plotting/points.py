@@ -155,6 +155,19 @@ def points_of(plot: Plot, at: int, bottom: Bottom) -> pd.DataFrame:
     return pd.DataFrame(rows, columns=columns)
 
 
+def expected_of(plot: Plot, at: int, bottom: Bottom) -> pd.DataFrame:
+    """One row for each value that a paper or a formula has for the metric of that number, in the order of x."""
+    import pandas as pd
+
+    factor, rows = layout.y_unit(plot, at).factor, []
+    for panel, groups in enumerate(plot.panels()):
+        for group in groups:
+            x, line = bottom.place(group)[0], plot.line_label(group)
+            own = ((name, y) for (metric, name), y in group.expected.items() if metric == plot.y[at].name)
+            rows += [(panel, line, name, x, y * factor) for name, y in own if math.isfinite(x) and math.isfinite(y)]
+    return pd.DataFrame(rows, columns=["panel", "line", "name", "x", "y"]).sort_values("x", kind="stable")
+
+
 def reach(points: pd.DataFrame) -> list[float]:
     """The values that the y axis must hold. A bound has an arrow in place of an interval."""
     exact = points[points["bound"] == 0]

@@ -15,7 +15,8 @@ from ...results.grid import override, show
 from ...results.result import SweepResult
 from ...results.spelling import meaning
 from ...summary import Group, Measure, clients, summarize
-from ...summary.metrics import column_of, script_measure, short_names
+from ...summary.goals import Goal
+from ...summary.metrics import column_of, short_names
 from ...trial.capacity import RATE
 from ...units import listed, parse_duration, seconds
 from . import courses, defaults
@@ -89,6 +90,7 @@ def requested(result: SweepResult, request: Request) -> Plot:
 
 def _planned(result: SweepResult, request: Request) -> Plot:
     summary = summarize(result)
+    goal = summary.goal
     if not summary.groups:
         raise UsageError(f"{result.folder} has no finished trial to plot")
     probes = _probes(result, request)
@@ -110,12 +112,12 @@ def _planned(result: SweepResult, request: Request) -> Plot:
         along = "latency, or the metric of --y," if kind == CDF else "time"
         raise UsageError(f"--x {request.x} does not apply to --kind {kind}, which has {along} along the bottom")
     if kind == TIME:
-        return _timeline(result, request, cells, by, parts)
+        return _timeline(result, request, cells, by, parts, goal)
     cells = averaged(cells) if request.statistic == MEAN else cells
-    x_metric = _metric(request.x, cells, parts) if request.x and not x else None
-    y = [_metric(name, cells, parts) for name in request.y]
+    x_metric = _metric(request.x, cells, parts, goal) if request.x and not x else None
+    y = [_metric(name, cells, parts, goal) for name in request.y]
     deciding = defaults.deciding_metrics(summary, cells)
-    deciding = [_metric(name, cells, parts) for name in defaults.LATENCIES] if parts else deciding
+    deciding = [_metric(name, cells, parts, goal) for name in defaults.LATENCIES] if parts else deciding
     if kind == CDF:
         return _cdf(cells, y, by)
     plot = None if kind or y or request.statistic else defaults.grid_plot(result, cells, deciding)
@@ -175,17 +177,17 @@ def _is_metric(name: str, cells: Sequence[Group]) -> bool:
     return bool({name, f"{name}_s"} & {*names, *names.values(), *_own_columns(cells)})
 
 
-def _named_metric(name: str, cells: Sequence[Group]) -> Measure:
+def _named_metric(name: str, cells: Sequence[Group], goal: Goal) -> Measure:
     own = _own_columns(cells)
     try:
         column = next((each for each in (name, f"{name}_s") if each in own), "") or column_of(name)
     except UsageError:
         raise unknown_name("metric", name, [*short_names(), *own]) from None
-    return script_measure(column, (trial for group in cells for trial in group.trials))
+    return goal.measure(column, [trial for group in cells for trial in group.trials])
 
 
-def _metric(name: str, cells: Sequence[Group], parts: Sequence[str]) -> Measure:
-    found = _named_metric(name, cells)
+def _metric(name: str, cells: Sequence[Group], parts: Sequence[str], goal: Goal) -> Measure:
+    found = _named_metric(name, cells, goal)
     if parts and (column := LATENCY_COLUMNS.get(found.built_in)) and column.kind:
         raise UsageError(
             f"{name} cannot be split by {parts[0]}: give --y {column.statistic}, and choose with --where operation=NAME"
@@ -259,9 +261,9 @@ def _cdf(cells: Sequence[Group], y: Sequence[Measure], by: Sequence[str]) -> Plo
 
 
 def _timeline(
-    result: SweepResult, request: Request, cells: Sequence[Group], by: Sequence[str], parts: Sequence[str]
+    result: SweepResult, request: Request, cells: Sequence[Group], by: Sequence[str], parts: Sequence[str], goal: Goal
 ) -> Plot:
-    y = [_named_metric(name, cells) for name in request.y]
+    y = [_named_metric(name, cells, goal) for name in request.y]
     if other := [each.name for each in y if each.built_in not in courses.METRICS]:
         raise UsageError(f"a timeline has no {other[0]}: give --y throughput, unserved, or a latency such as p99")
     step_s = seconds(parse_duration(request.step, "--step")) if request.step else None

@@ -11,8 +11,8 @@ from ...history.spans import STORED, Span, hops, read_spans
 from ...results.files import report_damage
 from ...results.result import Panel, SweepResult
 from ..drawings.theme import INK, WIDTH
-from ..plots import style
 from ..sentences.single_trial import only
+from .style import style
 
 if TYPE_CHECKING:
     from matplotlib.figure import Figure

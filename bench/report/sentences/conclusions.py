@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
+from ...results.answer import sentences
 from ...results.columns import extra, metrics
 from ...results.grid import axis_title, describe, same
 from ...results.mirror import shown
@@ -21,6 +22,7 @@ from ...stats.order import Order, order_effect
 from ...stats.significance import any_differ
 from ...summary import summarize
 from ...summary.metrics import stored_measure
+from ...summary.parts import parts_of
 from ...units import plural
 from .phrases import noun_of, what_it_did
 from .recommendation import recommendation
@@ -50,8 +52,7 @@ def concluded(
         try:
             found = conclude(result)
         except Exception as error:
-            name, folder = type(error).__name__, shown(result.folder)
-            problem = f"the script's conclude function failed: {name}: {error}; the trials are kept in {folder}"
+            problem = failure_of("conclude", error, result)
     if found is None:
         found = _answered(Conclusion(answer=""), result)
     elif result.description.choose and result.rows:
@@ -63,6 +64,17 @@ def concluded(
         found = _answered(replace(found, details=(found.answer, *found.details)), result)
     beware = [sentence for sentence in remarks(result) if sentence not in found.answer]
     return replace(found, details=(*found.details, *beware)), problem
+
+
+def failure_of(function: str, error: Exception, result: SweepResult) -> str:
+    """The sentence for a function of the script that raised an error after the trials."""
+    name, folder = type(error).__name__, shown(result.folder)
+    return f"the script's {function} function failed: {name}: {error}; the trials are kept in {folder}"
+
+
+def first_sentence(result: SweepResult) -> str:
+    """The sentence with which the sweep's own answer begins. It stands above the table of a part."""
+    return sentences(recommendation(summarize(result)))[0]
 
 
 def _chosen(found: Conclusion, result: SweepResult) -> Conclusion:
@@ -97,6 +109,8 @@ def _answered(found: Conclusion, result: SweepResult) -> Conclusion:
     if not result.rows:
         return replace(found, answer="No trial finished.")
     summary = summarize(result)
+    if not summary.choice_first and (parts := parts_of(result)):
+        return replace(found, answer=first_sentence(parts[0][1]))
     return replace(found, answer=recommendation(summary), ruling=summary.stored(len(result.rows)))
 
 
@@ -162,7 +176,7 @@ def alike_by(result: SweepResult) -> str:
     """The title of the sweep's metric if the trials show no difference in it between any cells; otherwise empty."""
     described = result.description
     # The answers of these sweeps make their own comparisons.
-    if described.command or described.choose:
+    if described.command or described.choose or described.shown or described.parts:
         return ""
     known = [values for values in samples(result, described.metric).values() if values.notna().any()]
     return "" if len(known) < 2 or any_differ(known) else axis_title(described.metric)

@@ -122,7 +122,7 @@ def groups(result: SweepResult) -> list[tuple[int, str, list[Row]]]:
 
 def cell_anchor(group: Group) -> str:
     """The id of the list of a cell's trials."""
-    return f"cell-{xxhash.xxh3_64_hexdigest(ascii((dict(group.point), group.runtime)).encode())[:10]}"
+    return f"cell-{xxhash.xxh3_64_hexdigest(ascii((dict(group.cell or group.point), group.runtime)).encode())[:10]}"
 
 
 def world(runtime: str) -> str:

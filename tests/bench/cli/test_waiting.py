@@ -44,7 +44,7 @@ def test_the_answer_comes_before_the_plots_and_ctrl_c_then_loses_nothing(bench, 
         raise KeyboardInterrupt
 
     with monkeypatch.context() as patch:
-        patch.setattr("bench.report.plots.style", interrupt)
+        patch.setattr("bench.report.plotting.pictures.with_fitting_labels", interrupt)
         stopped = bench(*command)
     assert stopped.exit_code == 130
     assert "p99" in stopped.output.rpartition("s]")[2]

@@ -15,8 +15,10 @@ from matplotlib.figure import Figure
 from bench.assessment.assess import failed
 from bench.checkers import Verdict
 from bench.errors import UsageError
-from bench.report import plots, render
+from bench.report import render
 from bench.report.drawings.theme import PAPER
+from bench.report.plotting import pictures
+from bench.report.plotting.style import style
 from bench.report.tables import model
 from bench.report.tables.model import number_text, seconds_text
 from bench.sweep import Conclusion, Description, Panel, Row, RunFolder, SweepResult
@@ -333,11 +335,11 @@ def test_rates_that_a_sweep_measures_are_no_times(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize(("points", "pixels"), [(30, False), (5_000, True)])
 def test_only_a_crowded_plot_has_its_points_as_pixels(points: int, pixels: bool) -> None:
-    with plots.style():
+    with style():
         figure = Figure()
         axes = figure.subplots()
         axes.plot(range(points), "o", markerfacecolor=PAPER)
         axes.set_xlabel("nodes")
-        svg = plots.to_svg(figure, "title", "p")
-    assert ("<image" in svg) == pixels and ">nodes</text>" in svg and len(svg) < plots.MOST_VECTOR_BYTES
+        svg = pictures.to_svg(figure, "title", "p")
+    assert ("<image" in svg) == pixels and ">nodes</text>" in svg and len(svg) < pictures.MOST_VECTOR_BYTES
     assert (to_hex(axes.lines[0].get_markerfacecolor()) == "#ffffff") == pixels, "hollow points stay hollow"

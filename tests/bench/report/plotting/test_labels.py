@@ -2,7 +2,8 @@
 
 import pytest
 
-from bench.report.plots import curves, to_png
+from bench.report.plots import curves
+from bench.report.plotting.pictures import to_png
 
 
 @pytest.mark.parametrize(

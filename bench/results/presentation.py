@@ -1,0 +1,51 @@
+"""What a script declares about its report, in the form that is stored, so that ``bench report`` needs no script."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import msgspec
+
+from .grid import Point, frozen
+
+
+class StoredPart(msgspec.Struct, frozen=True):
+    """Some cells of a sweep that have a table of their own.
+
+    Attributes:
+        name: as the script calls it.
+        question: the heading of its table; empty if the name is the heading.
+        show: its metrics; empty for those of the sweep.
+        without: for each axis, the values of the cells that it leaves out.
+    """
+
+    name: str
+    question: str = ""
+    show: tuple[str, ...] = ()
+    without: dict[str, tuple[Any, ...]] = {}
+
+    def has(self, point: Point) -> bool:
+        """Whether the cell at this point belongs to the part."""
+        return all(frozen(point.get(axis)) not in map(frozen, values) for axis, values in self.without.items())
+
+
+class Expected(msgspec.Struct, frozen=True):
+    """What a paper or a formula says of one metric.
+
+    Attributes:
+        name: of the paper or the formula.
+        metric: a column of the sweep's frame.
+        values: the cells of which it says something, each with its value.
+        source: where it is from.
+    """
+
+    name: str
+    metric: str
+    values: tuple[tuple[Point, float], ...]
+    source: str = ""
+
+    def at(self, point: Point) -> float | None:
+        """Its value for the cell at this point; None if it has none."""
+        wanted = {axis: frozen(value) for axis, value in point.items()}
+        found = (value for own, value in self.values if {axis: frozen(each) for axis, each in own.items()} == wanted)
+        return next(found, None)

@@ -1,0 +1,47 @@
+"""The conclusion of a sweep: its own answer, with the script's leading sentence, plots and models."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import TYPE_CHECKING
+
+from ..report.sentences.conclusions import concluded, failure_of
+from ..results.files import warn_once
+from ..results.result import Conclusion, SweepResult
+from ..summary import summarize
+from .findings import Findings, NotShown
+from .plots import script_panels
+
+if TYPE_CHECKING:
+    from .api import Sweep
+
+
+def conclusion_of(sweep: Sweep, result: SweepResult) -> tuple[Conclusion, str | None]:
+    """Return the conclusion, and a sentence if a function of the script failed. The trials are kept all the same."""
+    conclusion, problem = concluded(result, sweep.conclude)
+    if not any(row.result.trial == "complete" for row in result.rows):
+        return conclusion, problem
+    if sweep.lead is not None:
+        try:
+            conclusion = _led(sweep.lead(Findings(result)), conclusion, sweep, result)
+        except NotShown:
+            pass
+        except Exception as error:
+            problem = failure_of("lead", error, result)
+    panels, notes = script_panels(sweep.plots, result) if sweep.plots else ([], [])
+    for note in notes:
+        warn_once(note, result.folder)
+    sources = [f"{each.name}: {each.source}" for each in result.description.expected if each.source and each.values]
+    details = (*conclusion.details, *dict.fromkeys(sources), *notes)
+    return replace(conclusion, panels=(*panels, *conclusion.panels), details=details), problem
+
+
+def _led(sentence: str, conclusion: Conclusion, sweep: Sweep, result: SweepResult) -> Conclusion:
+    """The conclusion that begins with the script's sentence. The script does not know a goal of the command line."""
+    described = result.description
+    if described.want != sweep.want or (described.decide and not sweep.decide):
+        return replace(conclusion, details=(sentence, *conclusion.details))
+    if summarize(result).choice_first:
+        return replace(conclusion, answer=f"{sentence}\n{conclusion.answer}")
+    details = (*conclusion.answer.splitlines(), *conclusion.details)
+    return replace(conclusion, answer=sentence, details=details, ruling=None)
