@@ -14,21 +14,14 @@ from __future__ import annotations
 from collections import Counter
 from typing import Any
 
-import pandas as pd
-
 from bench.errors import UsageError
 from bench.history import OK
 from bench.history.history import READ
 from bench.network import Constant, Network
-from bench.results.answer import Comparison, shown
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import contenders
-from bench.sweep.panels import lines
+from bench.sweep import Findings, Part, Sweep
 from bench.trial import Result, ServiceTimes, Trial
 from bench.trial.presets import closed_loop
 from bench.trial.record import RunRecord
-from bench.units import listed
 
 MESSAGE_NS = 100_000
 PROTOCOLS: dict[str, tuple[str, dict[str, Any]]] = {
@@ -69,65 +62,22 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     if record.trace is not None:
         handled = (each for each in record.trace if each.kind in ("send", "deliver") and begin <= each.at < end)
         busiest = max(Counter(each.node for each in handled if each.node.startswith("n")).values())
-        return {"capacity": float(done.sum()) * 1e9 / (busiest * MESSAGE_NS)}
+        return {"peak_ops_s": float(done.sum()) * 1e9 / (busiest * MESSAGE_NS)}
     took, reads = (history.completed - history.invoked) / 1e9, history.function == READ
     chosen = {"latency_s": done, "read_s": done & reads, "write_s": done & ~reads}
     return {name: float(took[rows].mean()) if rows.any() else None for name, rows in chosen.items()}
 
 
-def _table(df: pd.DataFrame, shares: list[float]) -> Comparison:
-    at = {f"capacity at {share:.0%} reads": df["capacity"].where(df["read_share"] == share) for share in shares}
-    columns = {name: statistic(name, "/s") for name in at}
-    columns |= {"read latency": statistic("read_s", "s"), "write latency": statistic("write_s", "s")}
-    return compared(df.assign(**at), ["system", "nodes", "keys"], columns)
-
-
-def _answer(df: pd.DataFrame) -> str:
-    told = []
-    capacity = df.dropna(subset="capacity").groupby(["read_share", "system"])["capacity"].median().unstack()
-    if capacity.shape[1] > 1:
-        by_share = df.dropna(subset="capacity").groupby("read_share")
-        ranked = [contenders(rows, "system", "capacity", highest=True) for _, rows in by_share]
-        best = [tuple(sorted(each.values)) for each in ranked]
-        first = next(place for place in range(len(best)) if len(set(best[place:])) == 1)
-        shares, top = capacity.index, capacity.iloc[-1]
-        sentence = f"From {shares[first]:.0%} reads on, the highest capacity is that of {listed(best[-1])}"
-        if len(best[-1]) == 1:
-            sentence += f" ({top.max() / top.drop(best[-1][0]).max():.1f} times the next at {shares[-1]:.0%})"
-        if best[0] != best[-1]:
-            sentence += f"; at {shares[0]:.0%} reads, that of {' or '.join(best[0])}"
-        told.append(ranked[-1].claim(f"{sentence}.", f"the highest capacity at {shares[-1]:.0%} reads"))
-    writes = df.dropna(subset="write_s").groupby("system")["write_s"].median().sort_values()
-    if len(writes) > 1:
-        took = f"{shown(writes.iloc[0], 's')}, against up to {shown(writes.iloc[-1], 's')}"
-        told.append(
-            contenders(df, "system", "write_s").claim(
-                f"A write is fastest with {writes.index[0]} ({took}), with small values on servers 1 ms apart.",
-                f"the fastest write of a small value ({took})",
-            )
-        )
-    return " ".join(told) or "There is only one system, so there is nothing to compare."
-
-
-def conclude(result: SweepResult) -> Conclusion:
-    """The system with the highest capacity for each share of reads, and what its writes cost."""
-    df = result.complete("capacity", "latency_s", "read_s", "write_s")
-    if df.empty:
-        return Conclusion(answer="No trial was complete.")
-    shares = sorted(df["read_share"].unique())
-    percent = df.assign(percent=100 * df["read_share"])
-    plots = (
-        ("capacity", "Capacity", "capacity [operations/s]", 1.0),
-        ("latency_s", "Latency without queues", "mean latency [ms]", 1e3),
+def lead(found: Findings) -> str:
+    """The system with the highest capacity under the most reads, and the one with the fastest writes."""
+    most = max(each.point["read_share"] for each in found.every("peak_ops_s"))
+    *_, second, best = sorted(found.every("peak_ops_s", read_share=most))
+    quickest = min(found.every("write_s", read_share=0.5))
+    found.require(best.beats(second))
+    return (
+        f"At {most:.0%} reads, {best.at('system')} has {best.value / second.value:.1f} times the capacity of the next "
+        f"system, and with half reads, a write is fastest with {quickest.at('system')} ({quickest})."
     )
-    share = "share of the operations that are reads [%]"
-    panels = [
-        lines(percent, "percent", metric, by="system", title=title, x_label=share, y_label=label, scale=scale)
-        for metric, title, label, scale in plots
-        if df[metric].notna().any()
-    ]
-    shown_shares = list(dict.fromkeys((shares[0], shares[len(shares) // 2], shares[-1])))
-    return Conclusion(answer=_answer(df), table=_table(df, shown_shares), panels=panels)
 
 
 sweep = Sweep(
@@ -144,8 +94,16 @@ sweep = Sweep(
     trial=trial,
     measure=measure,
     seeds=10,
-    metric="p50_s",
-    conclude=conclude,
+    titles={"peak_ops_s": "capacity", "latency_s": "mean latency", "read_s": "a read", "write_s": "a write"},
+    parts={
+        "capacity": Part(show=["peak_ops_s"], where={"read_share": [0.0, 0.75, 0.99]}),
+        "latency": Part("Mean latency with half reads", ["read_s", "write_s"], where={"read_share": 0.5}),
+    },
+    lead=lead,
+    plots=[
+        {"x": "read_share", "y": "peak_ops_s", "by": "system", "where": {"part": "capacity"}},
+        {"x": "read_share", "y": "latency_s", "by": "system", "where": {"part": "latency"}},
+    ],
     axes={
         "part": "The part capacity saturates the servers with 64 clients. The part latency has 2 clients.",
         "system": "The chain reads at its tail, CRAQ at every member, Raft at its leader under a lease, and ABD from "

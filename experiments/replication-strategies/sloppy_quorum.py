@@ -4,22 +4,12 @@ Two of five servers are down or cut off for half of the run. A strict quorum ref
 replicas there. A sloppy quorum lets other servers stand in for them.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 from bench.faults.spec import Crash, Partition
 from bench.network.presets import network
-from bench.results.answer import shown
-from bench.sweep import Conclusion, Panel, Sweep, SweepResult
-from bench.sweep.comparisons import compared, share_of, statistic
-from bench.sweep.subsets import one_world
+from bench.sweep import Findings, Sweep
 from bench.trial import Trial
 from bench.units import nanoseconds
 from bench.workload.spec import Workload
-
-if TYPE_CHECKING:
-    from matplotlib.figure import Figure
 
 
 def trial(sloppy: bool, trouble: str) -> Trial:
@@ -42,68 +32,16 @@ def trial(sloppy: bool, trouble: str) -> Trial:
         },
         faults={"two servers down": down, "halves": cut}[trouble],
         workload=Workload(clients=10, rate=300.0, keys=30, mix=(("read", 0.5), ("write", 0.5))),
-        measure=("register",),
     )
 
 
-def conclude(result: SweepResult) -> Conclusion:
-    """Operations served and stale reads, by fault and quorum."""
-    df = result.complete()
-    if df.empty:
-        return Conclusion(answer="No trial was complete.")
-    df = one_world(df)
-    df = df.assign(
-        served=df["ok"] / (df["ok"] + df["fail"] + df["info"]),
-        failed=1 - df["ok"] / (df["ok"] + df["fail"] + df["info"]),
-        stale=df["bounded-staleness.stale_share"],
-        broken=df["holds.register"] == "invalid",
-        quorum=df["sloppy"].map({True: "sloppy", False: "strict"}),
-    )
-    means = df.groupby("quorum")[["served", "stale"]].mean().map(lambda share: shown(share, "share"))
-    first = means.iloc[0]
-    if len(means) > 1:
-        answer = (
-            f"Sloppy quorums served {first['served']} of the operations and strict ones "
-            f"{means.loc['strict', 'served']}; with sloppy ones {first['stale']} of the reads were stale. Use them "
-            "only where a refused write costs more than a stale read."
-        )
-    else:
-        answer = (
-            f"With {first.name} quorums, {first['served']} of the operations were served and {first['stale']} of the "
-            "reads were stale; there is nothing to compare."
-        )
-    columns = {
-        "operations served": statistic("served", "share", "mean"),
-        "stale reads": statistic("stale", "share", "mean"),
-        "histories not linearizable": share_of("broken"),
-    }
-    table = compared(df.sort_values(["trouble", "sloppy"]), ["trouble", "quorum"], columns, heading="fault, quorum")
-    return Conclusion(answer=answer, table=table, panels=[panel(df)])
-
-
-def panel(df: object) -> Panel:
-    """Served and stale."""
-
-    def draw() -> Figure:
-        from bench.report.plots import dots
-
-        rows = [
-            (
-                f"{trouble}: {what}",
-                *(
-                    [float(v) * 100 for v in df[(df["trouble"] == trouble) & (df["sloppy"] == sloppy)][column]]  # type: ignore[index]
-                    for sloppy in (False, True)
-                ),
-            )
-            for trouble in sorted(df["trouble"].unique())  # type: ignore[index]
-            for what, column in (("failed operations", "failed"), ("stale reads", "stale"))
-        ]
-        return dots(rows, x_label="share over the whole run [%]", names=("strict quorum", "sloppy quorum"))
-
-    return Panel(
-        title="Strict and sloppy quorums under the same fault",
-        caption="The fault lasts half of the run.",
-        draw=draw,
+def lead(found: Findings) -> str:
+    """Both sides of the trade, under the fault at which they are furthest apart."""
+    strict = max(found.every("unserved", sloppy=False))
+    sloppy, stale = (found.of(each, sloppy=True, trouble=strict.point["trouble"]) for each in ("unserved", "stale_reads"))
+    return (
+        f"With {strict.at('trouble')}, a sloppy quorum leaves {sloppy} of the requests unserved instead of {strict}, "
+        f"but {stale} of its reads are stale."
     )
 
 
@@ -113,8 +51,9 @@ sweep = Sweep(
     grid={"sloppy": [False, True], "trouble": ["two servers down", "halves"]},
     trial=trial,
     seeds=5,
-    metric="stale_reads",
-    conclude=conclude,
+    show=["unserved", "stale_reads"],
+    lead=lead,
+    plots=[{"kind": "bar", "x": "trouble", "y": ["unserved", "stale_reads"], "by": "sloppy"}],
     axes={
         "sloppy": "Whether other servers stand in for replicas that cannot be reached. More operations succeed, but a "
         "read may then miss a completed write.",

@@ -13,6 +13,7 @@ import sys
 import pandas as pd
 import pytest
 from click.testing import CliRunner
+from matplotlib.figure import Figure
 from rich.live import Live
 from rich.table import Table
 from rich.text import Text
@@ -27,7 +28,7 @@ from bench.report.render import draw as draw_panels
 from bench.results.result import Panel
 from bench.runtime.measure import files
 from bench.runtime.measure.station import Found
-from bench.sweep import Options, Sweep
+from bench.sweep import Model, Options, Sweep, overlay
 
 NASTY = "k\x1b[2J\x07\r\x9b\u202e"
 RAW = re.compile("[\x1b\x07\r\x9b\u202e]")
@@ -123,6 +124,11 @@ def test_names_of_measured_machines_are_no_formulas_and_are_read_back(tmp_path) 
     assert set(network_of(str(tmp_path / "network.csv")).regions.names) == {"@eu", "-us"}
 
 
+def bars(lines: list[str], places: list[str], axis: str = "place") -> Figure:
+    rows = [{"line": line, axis: place, "p50_s": 1.0} for line in lines for place in places]
+    return overlay(pd.DataFrame(rows), Model("one", "p50_s", lambda: 1.0), ["line", axis]).panel(axis).draw()
+
+
 def texts(svg: str) -> set[str]:
     return {html.unescape(each) for each in re.findall(r"<text[^>]*>([^<]*)</text>", svg)}
 
@@ -130,7 +136,7 @@ def texts(svg: str) -> set[str]:
 def test_legends_have_labels_as_typed_also_when_the_user_saves_the_figure() -> None:
     import matplotlib as mpl
 
-    figure = plots.curves([(name, [1, 2], [1, 2]) for name in PRICES], x_label="$1 or $2", y_label="")
+    figure = bars(PRICES, ["1", "2"], "$1 or $2")
     with mpl.rc_context({"svg.fonttype": "none"}):
         figure.savefig(saved := io.StringIO(), format="svg")
     assert texts(saved.getvalue()) >= {*PRICES, "$1 or $2"}
@@ -138,14 +144,14 @@ def test_legends_have_labels_as_typed_also_when_the_user_saves_the_figure() -> N
 
 @pytest.mark.filterwarnings("error:Glyph")
 def test_control_characters_along_an_axis_are_drawn_as_escapes() -> None:
-    figure = plots.stacked([("_part", [1.0])], ["a\x1b"], x_label="")
+    figure = bars(["_part", "other"], ["a\x1b"])
     assert texts(pictures.to_svg(figure, "title", "p")) >= {r"a\x1b", "_part"}
 
 
 @pytest.mark.filterwarnings("error")
 def test_letters_that_the_font_lacks_get_one_note_and_only_in_a_png(capsys: pytest.CaptureFixture[str]) -> None:
     fonts._note.cache_clear()
-    figure = plots.stacked([("東京", [1.0, 2.0])], ["大阪", "서울"], x_label="")
+    figure = bars(["東京"], ["大阪", "서울"])
     assert texts(pictures.to_svg(figure, "title", "p")) >= {"大阪", "서울"}
     assert capsys.readouterr().err == ""
     pictures.to_png(figure)

@@ -10,9 +10,10 @@ from typing import Any
 
 from bench.execution.worker import run_one
 from bench.provenance import ROOT
-from bench.report.sentences import conclusions
-from bench.results.answer import sentences
+from bench.report.plotting.style import style
 from bench.sweep import Conclusion, Description, Row, Sweep, SweepResult
+from bench.sweep.concluding import conclusion_of
+from bench.sweep.presenting import presentation
 
 
 def script(name: str) -> Any:
@@ -42,27 +43,20 @@ def run(name: str, *overrides: str, seeds: int = 1) -> SweepResult:
 
 def result_of(sweep: Sweep, rows: Sequence[Row]) -> SweepResult:
     """Some trials, described as a run of this sweep would describe them."""
+    points = tuple({repr(row.point): row.point for row in rows}.values())
     description = Description(
         name=sweep.name, question=sweep.question, script="", seeds=max(row.result.seed for row in rows), live=0,
-        metric=sweep.metric, points=tuple({repr(row.point): row.point for row in rows}.values()), want=sweep.want,
-        shown=tuple(sweep.show), conditions=tuple(sweep.conditions), choose=tuple(sweep.choose),
-        titles=dict(sweep.titles), shares=tuple(sweep.shares), stated=tuple(sweep.stated),
+        points=points, want=sweep.want, shown=tuple(sweep.show), conditions=tuple(sweep.conditions),
+        stated=tuple(sweep.stated), command=sweep.command, variants=tuple(sweep.variants),
+        **presentation(sweep, points),
     )  # fmt: skip
     return SweepResult(Path("/nowhere"), description, tuple(rows))
 
 
 def concluded(name: str, result: SweepResult) -> Conclusion:
-    """What the script makes of it, after the judge's choice if it asks for one; all its figures can be drawn."""
-    from bench.report.plotting.style import style
-
-    sweep: Sweep = script(name).sweep
-    if sweep.choose:
-        found, problem = conclusions.concluded(result, sweep.conclude)
-        assert problem is None
-    else:
-        assert sweep.conclude is not None
-        found = sweep.conclude(result)
-        assert 1 <= len(sentences(found.answer)) <= 2 and len(found.answer) <= 320, found.answer
+    """The sweep's conclusion, none of whose functions may fail. All its plots can be drawn."""
+    found, problem = conclusion_of(script(name).sweep, result)
+    assert problem is None, problem
     for panel in found.panels:
         with style():
             assert panel.draw().axes, panel.title

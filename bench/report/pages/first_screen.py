@@ -15,7 +15,7 @@ from ...results.answer import Comparison, sentences
 from ...results.decision import Ruling
 from ...results.grid import frozen, same
 from ...results.mirror import shown
-from ...results.result import SweepResult
+from ...results.result import Conclusion, SweepResult
 from ...results.table import GAP, Table
 from ...results.terminal import terminal_width, wrapped_text
 from ...stats.contest import DECIDED, UNDECIDED, Form
@@ -27,11 +27,11 @@ from ..benchmark.brief import WIDTH, brief_table, service_cell
 from ..benchmark.table import scores_of
 from ..sentences import advice, capacity, single_trial
 from ..sentences.basis import basis
-from ..sentences.conclusions import alike_by
-from ..sentences.recommendation import recommendation
+from ..sentences.conclusions import alike_by, answered
 from ..sentences.wording import MARKS, TRADE_MARK
 from ..tables import model
 from ..tables.digest import MOST_ROWS, trial_digest
+from .sections import Section, part_sections
 
 COMMANDS = (advice.TO_REPLAY,)
 """The lines that begin so are not wrapped, so that they can be copied."""
@@ -59,6 +59,8 @@ class Opening:
         doubts: the cautions that could change the answer, to which a terminal keeps; None if any of them could.
         mark: what ``table`` calls its marked row.
         brief: makes the short form of ``scores`` for a width; None if there is none.
+        parts: makes the tables of the sweep's parts for a width; None if it has none.
+        only_parts: they replace the table of the whole sweep, because that marks no choice.
     """
 
     lead: str
@@ -76,6 +78,8 @@ class Opening:
     doubts: tuple[str, ...] | None = None
     mark: str = Table.mark
     brief: Callable[[int], Table] | None = field(default=None, compare=False, repr=False)
+    parts: Callable[[int], list[Section]] | None = field(default=None, compare=False, repr=False)
+    only_parts: bool = False
 
     @classmethod
     def of(
@@ -96,9 +100,19 @@ class Opening:
         return replace(table.as_table(), mark=self.mark)
 
     @cached_property
+    def sections(self) -> list[Section]:
+        """The tables of the summary with which a page opens."""
+        return self.sections_within(WIDTH)
+
+    @property
     def first_table(self) -> Table | None:
-        """The table of the summary with which a page opens."""
-        return self.brief(WIDTH) if self.brief else self.scores
+        """The first of them."""
+        return next((each.table for each in self.sections), None)
+
+    def sections_within(self, width: int) -> list[Section]:
+        """The table of the whole sweep, and those of its parts."""
+        whole = None if self.only_parts else self.brief(width) if self.brief else self.scores
+        return [*([Section(whole)] if whole else []), *(self.parts(width) if self.parts else [])]
 
     def tables(self) -> dict[str, Table]:
         """Its tables with all their rows, to be saved: ``table`` is a script's own, and ``scores`` the summary's."""
@@ -129,15 +143,21 @@ class Opening:
             )
             if with_scores:
                 width = terminal_width() if full_table or self.brief is None else min(WIDTH, terminal_width())
-                scores = self.scores if full_table or self.brief is None else self.brief(width)
-                parts.append(scores.text(width))
-                below[:0] = filter(None, [scores.legend])
+                sections = [Section(self.scores)] if full_table else self.sections_within(width)
+                parts += [_section_text(each, width) for each in sections]
+                legends = (each for section in sections for each in sentences(section.table.legend))
+                below[:0] = filter(None, [" ".join(dict.fromkeys(legends))])
             else:
                 below.append("The report also has the throughput, latency and harm of each setting.")
             below = [wrapped_text(each) for each in below]
         parts[1] += f"\nTo decide: {self.command}" * bool(self.command)  # not wrapped, so that it can be copied
         end = "\n" * bool(table or self.scores)
         return "\n\n".join(filter(None, parts)) + end + "".join(f"\n{each}" for each in below)
+
+
+def _section_text(section: Section, width: int) -> str:
+    above = wrapped_text(f"{section.heading}{':' * (section.heading[-1:] not in '?.')} {section.sentence}".strip())
+    return "\n".join(filter(None, [above, section.table.text(width)]))
 
 
 def split(lines: Sequence[str]) -> tuple[str, tuple[str, ...]]:
@@ -215,7 +235,7 @@ def opening(result: SweepResult, answer: str, table: Comparison | None, ruling: 
     violations, lines = [*advice.violated(result), *advice.hindered(result)], answer.strip().splitlines()
     if doubts and not any(row.result.capacity for row in result.rows):  # that no rate held is then the answer
         violations, doubts = [*violations, *doubts], []
-    note, scores = "", None
+    note, scores, parts, only_parts = "", None, None, False
     measures: Sequence[Measure] = ()
     deciding: Sequence[Measure] = ()
     raced: list[str] = []
@@ -228,8 +248,10 @@ def opening(result: SweepResult, answer: str, table: Comparison | None, ruling: 
         summary = summarize(result)
         groups = list(summary.groups)
         if not lines:
-            lines = recommendation(summary).splitlines() if result.rows else ["No trial has finished."]
-            ruling = summary.stored(trials)
+            own = answered(Conclusion(answer=""), result)
+            lines, ruling = own.answer.splitlines(), own.ruling
+        parts = part_sections(result, "\n".join(lines)) if table is None else None
+        only_parts = parts is not None and not summary.choice_first
         raced = _race(result, ruling.form if ruling else summary.form, decidable=_decidable(ruling))
         doubts = [*doubts, *_unmeasured(result, summary)]
         if ruling is not None:
@@ -256,6 +278,8 @@ def opening(result: SweepResult, answer: str, table: Comparison | None, ruling: 
         found,
         command=_deciding_command(result) if _decidable(ruling) else "",
         brief=(lambda width: marked(brief(width))) if brief else None,
+        parts=parts,
+        only_parts=only_parts,
         scores=marked(scores()) if scores else None,
         all_scores=(lambda: marked(scores(whole=True))) if scores else None,
         facts=(*method, *conditions.facts(result, groups), *raced),

@@ -23,7 +23,7 @@ class LongParts:
         several = bool(result.rows) and single_trial.only(result) is None
         notable = model.notable(result.rows) if several else []
         self._broken = broken
-        linked = _linked(top.scores) | _linked(top.first_table)
+        linked = _linked(top.scores).union(*(_linked(each.table) for each in top.sections))
         self._trials = Trials(result if several else replace(result, rows=()), linked)
         self._cells = model.cell_table(result, self._trials.cell_link) if several else None
         self._checks = model.check_matrix(result)

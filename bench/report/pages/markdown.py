@@ -93,8 +93,8 @@ def first_screen(top: Opening) -> list[str]:
     parts = [plain(top.lead)]
     if top.table is not None:
         parts += [table(top.marked(top.table)), f"*{plain(top.note)}*" * bool(top.note)]
-    if top.first_table is not None:
-        parts += _with_note(top.first_table)
+    for each in top.sections:
+        parts += [f"**{plain(each.heading)}**" * bool(each.heading), plain(each.sentence), *_with_note(each.table)]
     parts += [plain(" ".join(top.facts)), *(f"⚠️ {plain(line)}" for line in top.cautions)]
     return parts
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 import shutil
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from pathlib import Path
 
 from ...atomic import write_file
@@ -21,6 +21,7 @@ from ..tables import table_files
 from ..tables.model import groups
 from .downloads import cells_frame
 from .first_screen import Opening, opening
+from .sections import Section
 
 COLOURS = 128
 """A plot with a palette of this size looks the same and takes a third of the bytes."""
@@ -39,13 +40,13 @@ def write_files(result: SweepResult, conclusion: Conclusion, folder: Path) -> No
     cells = [each for each in advice.violated(result) if each not in counted]
     answer = [*conclusion.answer.splitlines(), *counted, *advice.harmed(result)]
     top = opening(result, conclusion.answer, conclusion.table, conclusion.ruling)
-    table: Comparison | Table | None = conclusion.table
+    table: Comparison | Sequence[Section] | None = conclusion.table
     about = [" ".join(top.facts), *top.cautions]
     if top.scores is None:
         answer += about
     elif table is None:
-        table = top.scores
-        answer += [*about, top.scores.note]
+        table = top.sections
+        answer += [*about, *dict.fromkeys(each.table.note for each in top.sections)]
     else:
         answer += [" ".join(result.description.stated), *top.cautions]
         write_benchmark(top, folder)
@@ -61,13 +62,18 @@ def write_benchmark(top: Opening, folder: Path) -> None:
         _write(folder / "benchmark.md", "\n\n".join([table_files.table(top.scores, most=None, published=True), *about]))
 
 
-def write_texts(answer: Iterable[str], table: Comparison | Table | None, details: Iterable[str], folder: Path) -> None:
+def write_texts(
+    answer: Iterable[str], table: Comparison | Table | Sequence[Section] | None, details: Iterable[str], folder: Path
+) -> None:
     """Write the paragraphs of an answer, its table and its details as Markdown."""
     _write(folder / "answer.md", "\n\n".join(_prose(answer)))
     _write(folder / "details.md", "\n".join(f"- {each}" for each in _prose(details)))
-    if table is not None:
-        drawn = table.as_table() if isinstance(table, Comparison) else table
-        _write(folder / "table.md", table_files.table(drawn, most=None, published=True))
+    drawn = table.as_table() if isinstance(table, Comparison) else table
+    paragraphs = []
+    for each in [Section(drawn)] if isinstance(drawn, Table) else drawn or ():
+        paragraphs += [*(f"**{heading}**" for heading in _prose([each.heading])), *_prose([each.sentence])]
+        paragraphs.append(table_files.table(each.table, most=None, published=True))
+    _write(folder / "table.md", "\n\n".join(paragraphs))
 
 
 def _write(file: Path, text: str) -> None:

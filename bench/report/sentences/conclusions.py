@@ -54,14 +54,14 @@ def concluded(
         except Exception as error:
             problem = failure_of("conclude", error, result)
     if found is None:
-        found = _answered(Conclusion(answer=""), result)
+        found = answered(Conclusion(answer=""), result)
     elif result.description.choose and result.rows:
         found = _chosen(found, result)
     elif not found.answer:
         few = 0 < len(found.details) <= FEW_DETAILS
-        found = replace(found, answer=" ".join(found.details), details=()) if few else _answered(found, result)
+        found = replace(found, answer=" ".join(found.details), details=()) if few else answered(found, result)
     elif result.description.want or _raced(result):  # the script knows neither the goal nor the race
-        found = _answered(replace(found, details=(found.answer, *found.details)), result)
+        found = answered(replace(found, details=(found.answer, *found.details)), result)
     beware = [sentence for sentence in remarks(result) if sentence not in found.answer]
     return replace(found, details=(*found.details, *beware)), problem
 
@@ -81,7 +81,7 @@ def _chosen(found: Conclusion, result: SweepResult) -> Conclusion:
     """The judge's choice, and then what the script adds to it. A part without the settings has only the latter."""
     if found.answer and summarize(result).by_setting is None:
         return found
-    judged = _answered(found, result)
+    judged = answered(found, result)
     return replace(judged, answer=f"{judged.answer}\n{found.answer}".strip())
 
 
@@ -101,10 +101,10 @@ def recommended(conclusion: Conclusion) -> tuple[str, ...]:
 
 def answer(result: SweepResult) -> str:
     """The setting that one would choose, in words."""
-    return _answered(Conclusion(answer=""), result).answer
+    return answered(Conclusion(answer=""), result).answer
 
 
-def _answered(found: Conclusion, result: SweepResult) -> Conclusion:
+def answered(found: Conclusion, result: SweepResult) -> Conclusion:
     """The conclusion with the :func:`answer` in place of its own, and with the decisions behind that."""
     if not result.rows:
         return replace(found, answer="No trial finished.")

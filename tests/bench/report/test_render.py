@@ -94,21 +94,14 @@ def fixture_report(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 
 def drawn() -> Figure:
-    from bench.report.plots import Series, distribution
+    from matplotlib.figure import Figure
 
-    return distribution(
-        [Series("3 nodes", [[0.1, 0.2], [1.0, 1.4]], [[0.15], []])], ["a", "b"], x_label="x", y_label="y [s]"
-    )
-
-
-@pytest.mark.parametrize("count", [1, 3, 5, 30])
-def test_live_trials_stand_nearer_to_each_other_than_to_the_next_group(count: int) -> None:
-    series = plots.Series("", [[], []], [[1.0] * count, [2.0] * count])
-    (axes,) = plots.distribution([series], ["a", "b"], x_label="x", y_label="y").axes
-    points = [(x, y) for each in axes.collections for x, y in each.get_offsets()]
-    first, second = ([x for x, y in points if y == value] for value in (1.0, 2.0))
-    assert len(first) == len(second) == count
-    assert max(first) - min(first) < min(second) - max(first)
+    figure = Figure()
+    axes = figure.subplots()
+    axes.plot(["a", "b"], [0.15, 1.2], label="3 nodes")
+    axes.set(xlabel="x", ylabel="y [s]")
+    figure.legend()
+    return figure
 
 
 def conclusion() -> Conclusion:
