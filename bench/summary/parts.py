@@ -6,6 +6,7 @@ from dataclasses import replace
 
 import msgspec
 
+from ..metrics.catalog import OUTAGE
 from ..results.grid import PART, UNUSED
 from ..results.presentation import StoredPart
 from ..results.result import SweepResult
@@ -46,8 +47,9 @@ def _only(result: SweepResult, part: StoredPart) -> SweepResult:
         described,
         question=part.question or described.question,
         points=tuple(filter(part.has, described.points)),
-        metric=first[0] if first else type(described)(name="", question="").metric,
+        metric=first[0] if first else OUTAGE,
         shown=shown,
+        command="" if part.show else described.command,  # a command would add the metrics that differ most
         parts=(),
         want="",
         choose=(),

@@ -229,7 +229,7 @@ def summarize(result: SweepResult) -> Summary:
     ]
     ranking = [each for each in wanted if each not in unjudged] or default
     shown = columns_named(description.shown, trials)
-    asked = tuple(each for each in measures if each.name in shown)
+    asked = tuple(each for name in dict.fromkeys(shown) for each in measures if each.name == name)
     command = description.command and (description.resume or description.command)
     cells = Summary(tuple(groups), measures, tuple(ranking), goal, tuple(unjudged), asked, command, description.decide)
     tried = {cell for cell, _ in result.judged.in_cells()}

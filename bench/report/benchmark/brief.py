@@ -77,7 +77,7 @@ class _Field:
 
 def brief_table(summary: Summary, chosen: Collection[Group] = (), width: int = WIDTH) -> Table:
     """The table of a summary, in which the ``chosen`` cells are marked."""
-    groups, fields = summary.groups, _fields(summary)
+    groups, fields = summary.groups, _of_the_script(_fields(summary), summary)
     if not summary.choice_first:  # a mark would recommend what only won a tie-break
         tied = {each.winner for each in summary.decisions if not each.stands_out and not each.stronger}
         chosen = [group for group in chosen if group not in tied]
@@ -120,6 +120,16 @@ def brief_table(summary: Summary, chosen: Collection[Group] = (), width: int = W
     note = " ".join(filter(None, said))
     hidden = len(summary.columns) > sum(each.metric is not None for each in (*needed, *equal))
     return replace(table, note=note, legend=f"{note}{' --full-table has more columns.' * hidden}".strip())
+
+
+def _of_the_script(fields: list[_Field], summary: Summary) -> list[_Field]:
+    """A script that builds its own trials and names its metrics gets these in its order, and harm and the verdict."""
+    if summary.command or not summary.asked:
+        return fields
+    names = [*summary.goal.columns.values(), *(each.name for each in summary.asked)]
+    named = [each for name in dict.fromkeys(names) for each in fields if each.metric and each.metric.name == name]
+    harms = [each for each in fields if each.metric and each.metric.harm and each not in named]
+    return [*named, *harms, *(each for each in fields if each.heading in (VERDICT, "harm", "limit"))]
 
 
 def _ranked(fields: Sequence[_Field], summary: Summary) -> list[_Field]:

@@ -249,7 +249,7 @@ def opening(result: SweepResult, answer: str, table: Comparison | None, ruling: 
         groups = list(summary.groups)
         if not lines:
             own = answered(Conclusion(answer=""), result)
-            lines, ruling = own.answer.splitlines(), own.ruling
+            lines, ruling = own.answer.splitlines() if result.rows else ["No trial has finished."], own.ruling
         parts = part_sections(result, "\n".join(lines)) if table is None else None
         only_parts = parts is not None and not summary.choice_first
         raced = _race(result, ruling.form if ruling else summary.form, decidable=_decidable(ruling))

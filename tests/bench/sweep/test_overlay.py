@@ -85,7 +85,7 @@ def test_the_figure_has_every_point_and_the_line() -> None:
     drawn = found.panel("rate", log=True).draw()
     axes = drawn.axes[0]
     assert (axes.get_xscale(), axes.get_yscale()) == ("log", "log")
-    model = axes.lines[0]
+    (model,) = (line for line in axes.lines if line.get_linestyle() == ":")
     assert list(np.asarray(model.get_xdata(), dtype=float)) == [1.0, 5.0, 9.0]
     with pytest.raises(UsageError, match="rates is not an axis of these cells: rate"):
         found.panel("rates")
@@ -105,8 +105,8 @@ def test_times_have_the_unit_of_any_other_plot(seconds: float, y_label: str | No
     found = overlay(trials, Model("twice", "p50_s", lambda delay_s: 2 * seconds), ["delay_s"])
     (axes,) = found.panel("delay_s", y_label=y_label).draw().axes
     assert (axes.get_xlabel(), axes.get_ylabel()) == ("delay [ms]", label)
-    points = np.concatenate([line.get_xydata() for line in axes.lines])  # the model, the interval and the median
-    assert points == pytest.approx(np.array([[2, 2 * drawn], [2, drawn], [2, drawn], [2, drawn]]))
+    points = np.concatenate([line.get_xydata() for line in axes.lines])  # the median, and the model with its mark
+    assert points == pytest.approx(np.array([[2, drawn], [2, 2 * drawn], [2, 2 * drawn]]))
 
 
 # --- the queues that models are made of ----------------------------------------------------------------------------
