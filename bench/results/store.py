@@ -124,6 +124,7 @@ class Description(msgspec.Struct, frozen=True, kw_only=True):
         ended_early: trials are missing because the cluster failed.
         variants: the values of the axis ``protocol`` that are labels of ``--variant``.
         choose, titles, shares, maximised: as the script declares them; see :class:`bench.sweep.Sweep`.
+        own_table: the first table has only the metrics in ``shown`` and ``want``, because the script has named them.
         parts: the groups of cells that have a table of their own.
         expected: the values of papers and formulas, which stand beside the measured ones.
         derived: the duration, rate and keys that were derived for all cells. Resuming keeps them where it can.
@@ -164,6 +165,7 @@ class Description(msgspec.Struct, frozen=True, kw_only=True):
     titles: dict[str, str] = {}
     shares: tuple[str, ...] = ()
     maximised: tuple[str, ...] = ()
+    own_table: bool = False
     parts: tuple[StoredPart, ...] = ()
     expected: tuple[Expected, ...] = ()
     derived: Derived = Derived()

@@ -107,7 +107,7 @@ class Goal:
 
     def measure(self, column: str, trials: Sequence[Result] = ()) -> Measure:
         """The metric of a column in these trials, with the direction that this goal gives it."""
-        declared = column in (*self.titles, *self.shares) and "." not in column
+        declared = column in (*self.titles, *self.shares) and "." not in column and column not in short_names().values()
         found = own_measure(column) if declared else script_measure(column, trials)
         if column in self.shares:
             found = replace(found, unit=SHARE, pooled=True)

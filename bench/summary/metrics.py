@@ -36,6 +36,9 @@ from ..trial import Result
 from ..trial.capacity import CAPACITY
 from .percentiles import Pool, pool_of
 
+BROKE = "broke."
+"""Before the name of a model that trials measure: the share of those with a verdict that did not satisfy it."""
+MODEL_TITLES = {"register": "linearizability"}
 WIDE = 0.2
 """A range is shown if it is wider than this share of its estimate. Nearly every outage has a narrower one."""
 
@@ -262,11 +265,15 @@ def measure(column: str) -> Measure:
     """The metric of a column. A harm is a share, because its count would favour whatever serves least."""
     if column == "capacity":
         return measure(CAPACITY)
+    if column.startswith(BROKE):
+        model = column.removeprefix(BROKE)
+        read = functools.partial(_broke, model)
+        return Measure(column, f"trials that broke {MODEL_TITLES.get(model, model)}", "share", False, read, pooled=True)
     readers = dict.fromkeys(CENSORED, _ranged) | dict.fromkeys(LATENCIES, _latency)
     readers |= {OUTAGE: _outage, LONGEST_OUTAGE: _outage, CAPACITY: _capacity}
-    read = _harm if column in harms.WORDS else readers.get(column, _column)
+    reader = _harm if column in harms.WORDS else readers.get(column, _column)
     declared = metric_of(column)
-    return Measure(column, declared.title, declared.unit, declared.more_is_better, functools.partial(read, column))
+    return Measure(column, declared.title, declared.unit, declared.more_is_better, functools.partial(reader, column))
 
 
 def script_measure(column: str, trials: Iterable[Result]) -> Measure:
@@ -293,6 +300,11 @@ def stored_measure(column: str, trials: Iterable[Result] = ()) -> Measure:
 def _own(name: str, trial: Result) -> Reading | None:
     value = trial.figures.get(name, math.nan)
     return None if math.isnan(value) else Reading(value, value, value)
+
+
+def _broke(model: str, trial: Result) -> Reading | None:
+    value = {"valid": 0.0, "invalid": 1.0}.get(trial.measured.get(model, ""))
+    return None if value is None else Reading(value, value, value)
 
 
 def _column(column: str, trial: Result) -> Reading | None:

@@ -49,7 +49,7 @@ def _only(result: SweepResult, part: StoredPart) -> SweepResult:
         points=tuple(filter(part.has, described.points)),
         metric=first[0] if first else OUTAGE,
         shown=shown,
-        command="" if part.show else described.command,  # a command would add the metrics that differ most
+        own_table=bool(part.show) or (described.own_table and bool(shown)),
         parts=(),
         want="",
         choose=(),

@@ -53,6 +53,7 @@ class Summary:
         by_setting: of a sweep with ``choose``, the summary with one group for each setting. It makes the decisions.
         untried: the number of cells without any trial, as when the budget ran out.
         script_metric: the column of a script's ``metric``, if it names one.
+        own_table: whether a script has named all metrics of the first table.
     """
 
     groups: tuple[Group, ...]
@@ -66,6 +67,7 @@ class Summary:
     by_setting: Summary | None = None
     untried: int = 0
     script_metric: Sequence[str] = ()
+    own_table: bool = False
 
     @property
     def answering(self) -> Summary:
@@ -234,7 +236,7 @@ def summarize(result: SweepResult) -> Summary:
     cells = Summary(tuple(groups), measures, tuple(ranking), goal, tuple(unjudged), asked, command, description.decide)
     tried = {cell for cell, _ in result.judged.in_cells()}
     cells = replace(cells, untried=len(result.judged.description.points) - len(tried))
-    cells = replace(cells, script_metric=tuple(columns_named(script_metric, trials)))
+    cells = replace(cells, script_metric=tuple(columns_named(script_metric, trials)), own_table=description.own_table)
     if not (settings := settings_of(groups, description.choose, description.points)):
         return cells
     named = dict.fromkeys([*goal.columns.values(), *(each.name for each in (*ranking, *asked))])

@@ -24,6 +24,7 @@ def presentation(sweep: Sweep, points: Sequence[Point]) -> dict[str, Any]:
         "titles": dict(sweep.titles),
         "shares": tuple(sweep.shares),
         "maximised": tuple(sweep.maximised),
+        "own_table": bool(sweep.show) and (not sweep.command or sweep.lead is not None),
         "parts": stored_parts(sweep.parts, sweep.grid, sweep.named, points) if sweep.parts else (),
         "expected": tuple(model.stored(points) for model in sweep.expected),
     }

@@ -6,16 +6,9 @@ Every member sends 100 messages per second (Poisson). Delays are exponential, so
 
 from __future__ import annotations
 
-import pandas as pd
-
 from bench.errors import UsageError
 from bench.network import Constant, Exponential, Network
-from bench.results.answer import shown
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import comparable
-from bench.sweep.panels import lines
-from bench.sweep.subsets import only
+from bench.sweep import Findings, Part, Sweep
 from bench.trial import Result, ServiceTimes, Trial
 from bench.trial.record import RunRecord
 from bench.units import nanoseconds
@@ -49,44 +42,12 @@ def occupancy(result: Result, record: RunRecord) -> dict[str, float]:
     }
 
 
-def conclude(result: SweepResult) -> Conclusion:
-    """Held back by delay, buffered by stability interval."""
-    df = comparable(result)
-    if df.empty:
-        return Conclusion(answer="No trial was complete.")
-    said, panels, parts = [], [], []
-    for part, column, what, axis in (
-        ("delay", "held", "held back", "mean delay"),
-        ("stability", "buffered", "buffered", "stability interval"),
-    ):
-        rows = df[df["part"] == part]
-        if rows.empty:
-            continue
-        rows = rows.assign(ms=rows[f"{part}_s"].astype(float) * 1e3, group=rows["senders"].map("{} senders".format))
-        means = rows[rows["senders"] == rows["senders"].max()].groupby("ms")[column].mean()
-        said.append(f"{shown(means.iloc[-1])} messages are {what} with a {axis} of {means.index[-1]:g} ms")
-        parts.append(rows.assign(messages=rows[column], case=[f"{what}, {axis} {ms:g} ms" for ms in rows["ms"]]))
-        panels.append(
-            lines(
-                rows,
-                "ms",
-                column,
-                by="group",
-                title=f"Messages {what} by {axis}",
-                x_label=f"{axis} [ms]",
-                y_label=f"messages {what} at a member",
-                log_x=True,
-                log_y=True,
-            )
-        )
-    columns = {
-        f"{count} senders": only(statistic("messages", how="mean"), senders=count) for count in df["senders"].unique()
-    }
-    return Conclusion(
-        answer=f"At each of {df['senders'].max()} members, {', and '.join(said)}. These are averages, and assume that "
-        "no message is lost and no member is down.",
-        table=compared(pd.concat(parts), "case", columns, heading="messages at a member"),
-        panels=panels[::-1],  # the buffer is the larger of the two
+def lead(found: Findings) -> str:
+    """The most messages at a member, for each of the two reasons."""
+    held, buffered = max(found.every("held")), max(found.every("buffered"))
+    return (
+        f"On average, a member holds back up to {held} messages (mean delay {held.at('delay_s')}), and buffers up to "
+        f"{buffered} (stability interval {buffered.at('stability_s')})."
     )
 
 
@@ -99,13 +60,21 @@ sweep = Sweep(
         "delay_s": [0.001, 0.01, 0.05],
         "stability_s": [0.02, 0.1, 0.5],
     },
-    parts={"delay": ["delay_s"], "stability": ["stability_s"]},
     named=["part"],
     trial=trial,
     measure=occupancy,
     seeds=3,
     metric="buffered",
-    conclude=conclude,
+    parts={
+        "delay": Part("Messages that wait for their causes, by the mean delay", ["held"], axes=["delay_s"]),
+        "stability": Part("Messages that wait for all acknowledgements", ["buffered"], axes=["stability_s"]),
+    },
+    titles={"held": "held back at a member", "buffered": "buffered at a member"},
+    lead=lead,
+    plots=[
+        {"x": "stability_s", "y": "buffered", "by": "senders", "where": {"part": "stability"}},
+        {"x": "delay_s", "y": "held", "by": "senders", "where": {"part": "delay"}},
+    ],
     axes={
         "part": "What varies: the network's delay, which decides how many messages wait for their causes (delay), or "
         "the stability interval, which decides how many are buffered (stability).",

@@ -18,19 +18,12 @@ from bench.errors import UsageError
 from bench.history import OK
 from bench.history.history import WRITE
 from bench.network import Constant
-from bench.results.answer import shown
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import comparable, filled
-from bench.sweep.panels import lines
-from bench.sweep.subsets import only
+from bench.sweep import Findings, Model, Part, Sweep
 from bench.trial import Result, ServiceTimes, Trial
 from bench.trial.presets import closed_loop
-from bench.units import nanoseconds, plural
+from bench.units import nanoseconds
 
 if TYPE_CHECKING:
-    import pandas as pd
-
     from bench.trial.record import RunRecord
 
 
@@ -64,70 +57,14 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     return {"write_s": float(np.median(took)) / 1e9 if len(took) else None, "commits": len(took) / end * 1e9}
 
 
-def _added(few: pd.DataFrame) -> pd.Series[float]:
-    """What the wait adds to each trial's latency, over the trials without a wait; NaN if there are none."""
-    unwaited = few["write_s"].where(few["epsilon_s"] == 0)
-    baseline = unwaited.groupby([few["sync_s"], few["overlap"]]).transform("median")
-    return (few["write_s"] - baseline).clip(lower=0).round(4)
-
-
-def _answer(few: pd.DataFrame, many: pd.DataFrame) -> str:
-    """The cost at the epsilon that is nearest to Spanner's 4 ms."""
-    epsilon = min(few["epsilon_s"], key=lambda each: abs(each - 0.004))
-    few = few[few["epsilon_s"] == epsilon]
-    slow = few[few["sync_s"] == few["sync_s"].max()]
-    added = slow.groupby("overlap")["added_s"].median().dropna() * 1e3
-    least = few.groupby(["sync_s", "overlap"])["write_s"].median().min()
-    cost = f"a commit takes at least {shown(least, 's')}"
-    if len(added) == 1:
-        cost = f"commit wait adds {added.max():.1f} ms to a write"
-    elif len(added):
-        cost = f"commit wait adds {added.min():.1f} to {added.max():.1f} ms to a write, "
-        cost += "depending on how much of the replication it overlaps"
-    rates = many[(many["epsilon_s"] == epsilon) & (many["sync_s"] == many["sync_s"].min())]["commits"]
-    clients = plural(int(max(many["clients"], default=0)), "client")
-    rate = f" With {clients}, one key takes {shown(rates.median())} commits per second." if len(rates) else ""
-    return f"At an epsilon of {shown(epsilon, 's')}, {cost}.{rate}"
-
-
-def conclude(result: SweepResult) -> Conclusion:
-    """Latency with the fewest clients, throughput with the most."""
-    df = comparable(result, "write_s")
-    if df.empty:
-        return Conclusion(answer="No trial was complete.")
-    wait, during = 2 * df["epsilon_s"], df["overlap"] * df["sync_s"]
-    least = df["sync_s"] - during + np.maximum(wait, during)
-    df = df.assign(epsilon=df["epsilon_s"] * 1e3, least=least, most=1 / wait.where(wait > 0))
-    few, many = (df[df["clients"] == count] for count in (df["clients"].min(), df["clients"].max()))
-    few = few.assign(added_s=_added(few))
-    if df["epsilon"].max() > 0:  # 0 is only the baseline, and has no place on a logarithmic axis
-        few, many = few[few["epsilon"] > 0], many[many["epsilon"] > 0]
-    fast, slow, hidden = df["sync_s"].min(), df["sync_s"].max(), df["overlap"].max()
-    many = many[many["overlap"] == hidden]
-    one, quick = df["clients"].min(), {"sync_s": fast, "overlap": hidden}
-    columns = {
-        f"latency, sync of {shown(fast, 's')}": only(statistic("write_s", "s"), clients=one, **quick),
-        "commits per second of one key": only(statistic("commits"), clients=df["clients"].max(), **quick),
-    }
-    for overlap in (hidden, df["overlap"].min()):
-        heading = f"added to a sync of {shown(slow, 's')}, {overlap:.0%} overlapped"
-        columns[heading] = only(statistic("added_s", "s"), sync_s=slow, overlap=overlap)
-    table = compared(df[df["epsilon"].isin(few["epsilon"])].assign(added_s=few["added_s"]), "epsilon_s", columns)
-    few = few.assign(line=few["overlap"].map("sync {:.0%} overlapped".format))
-    many = many.assign(line=[f"sync of {shown(each, 's')}" for each in many["sync_s"]])
-    uncertainty = "clock uncertainty epsilon [ms]"
-    panels = [
-        lines(few[few["sync_s"] == slow], "epsilon", "write_s", by="line", model="least", scale=1e3,
-              title=f"Latency of a commit with a sync of {slow * 1e3:g} ms",
-              x_label=uncertainty, y_label="commit latency [ms]", log_x=True, log_y=True),
-        lines(many, "epsilon", "commits", by="line", model="most", title="Throughput of one key",
-              x_label=uncertainty, y_label="commits per second of one key", log_x=True, log_y=True),
-    ]  # fmt: skip
-    return Conclusion(
-        answer=_answer(few, many),
-        table=filled(table),
-        details=["Throughput is an upper bound: a key is locked for the wait only, not until its write is durable."],
-        panels=panels,
+def lead(found: Findings) -> str:
+    """What the wait adds at Spanner's epsilon, and what one key then takes."""
+    waited, unwaited = (found.every("write_s", epsilon_s=each, clients=1, sync_s=0.01) for each in (0.004, 0.0))
+    added_ms = [max(0.0, one.value - other.value) * 1e3 for one, other in zip(waited, unwaited, strict=True)]
+    return (
+        f"At an epsilon of 4 ms, commit wait adds {min(added_ms):.1f} to {max(added_ms):.1f} ms to a write, "
+        "depending on how much of the replication it overlaps, "
+        f"and one key takes {max(found.every('commits', epsilon_s=0.004))} commits per second."
     )
 
 
@@ -146,7 +83,28 @@ sweep = Sweep(
     measure=measure,
     seeds=5,
     metric="write_s",
-    conclude=conclude,
+    titles={"write_s": "commit latency", "commits": "commits per second"},
+    maximised=["commits"],
+    parts={
+        "latency": Part("One client, with a sync of 10 ms", ["write_s"], where={"clients": 1, "sync_s": 0.01}),
+        "throughput": Part(
+            "Eight clients on one key, with a fast sync",
+            ["commits"],
+            where={"clients": 8, "sync_s": 0.00025, "overlap": 1.0},
+        ),
+    },
+    conditions=["overlap"],
+    lead=lead,
+    plots=[
+        {"x": "epsilon_s", "y": "write_s", "by": "overlap", "where": {"clients": 1, "sync_s": 0.01}, "y_scale": "log"},
+        {"x": "epsilon_s", "y": "commits", "by": "sync_s", "where": {"clients": 8, "overlap": 1.0}},
+    ],
+    expected=[
+        Model(
+            "formula", "commits", lambda epsilon_s, clients: 1 / (2 * epsilon_s) if epsilon_s and clients > 1 else None
+        )
+    ],
+    biases=("Throughput is an upper bound: a key is locked for the wait only, not until its write is durable.",),
     axes={
         "epsilon_s": "Bound on the error of a clock, in seconds. A commit waits for twice this time; 0 is the "
         "baseline without a wait.",

@@ -6,26 +6,19 @@ outlives it, as a replicated one would. Transactions read at once, or ``think_s`
 
 from __future__ import annotations
 
+import math
 from typing import TYPE_CHECKING
-
-import numpy as np
 
 from bench.errors import UsageError
 from bench.faults.spec import ClockJump
 from bench.results.answer import shown
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import Column, compared, statistic
-from bench.sweep.findings import comparable
-from bench.sweep.panels import lines, tables
-from bench.sweep.subsets import only
+from bench.sweep import Findings, Model, Part, Sweep
 from bench.trial import Result, Trial
 from bench.trial.presets import open_loop
 from bench.units import nanoseconds
 from protocols.clocks.mvcc.config import TOLERATED
 
 if TYPE_CHECKING:
-    import pandas as pd
-
     from bench.trial.record import RunRecord
 
 KEYS, READS, LOAD_S = 4, 50.0, 6.0
@@ -66,53 +59,21 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     }
 
 
-def _smallest_safe(skew_s: float, rows: pd.DataFrame) -> float:
-    """The smallest max offset that covers the skew and had no stale read and no shutdown; NaN if there is none."""
-    harm = rows.groupby("max_offset_s")[["stale", "dead"]].max().sum(axis=1)
-    return min((offset for offset in harm.index[harm == 0] if TOLERATED * offset > abs(skew_s)), default=np.nan)
+def restarts(max_offset_s: float, think_s: float, writes: float) -> float:
+    """A read restarts if a write to its key falls into its window of uncertainty."""
+    return 1 - math.exp(-writes * min(max_offset_s, think_s))
 
 
-def _when(think_s: float) -> str:
-    return f"reads made after {shown(think_s, 's')}" if think_s else "reads made at once"
-
-
-def conclude(result: SweepResult) -> Conclusion:
-    """For each skew, the smallest max offset without a stale read or a shutdown, and what it costs."""
-    df = comparable(result, "restarted")
-    if df.empty:
-        return Conclusion(answer="No trial was complete.")
-    safe = {skew: _smallest_safe(skew, rows) for skew, rows in df.groupby("skew_s")}
-    df = df.assign(safe_s=df["skew_s"].map(safe))
-    worst = max(safe, key=abs)
-    found = "no max offset tried is safe"
-    if not np.isnan(safe[worst]):
-        found = f"the smallest safe max offset tried is {shown(safe[worst], 's')}"
-    answer = (
-        f"Configure more than {1 / TOLERATED:g} times the largest difference between two clocks. "
-        f"With a clock {shown(abs(worst), 's')} {'ahead' if worst < 0 else 'behind'}, {found}."
+def lead(found: Findings) -> str:
+    """The smallest max offset that covers the largest skew, and had no stale read and no shutdown."""
+    trials = found.trials()
+    skew_s = max(trials["skew_s"], key=abs)
+    harm = trials[trials["skew_s"] == skew_s].groupby("max_offset_s")[["stale", "dead"]].max().sum(axis=1)
+    safe = [offset for offset in harm.index[harm == 0] if TOLERATED * offset > abs(skew_s)]
+    return (
+        f"Configure more than {1 / TOLERATED:g} times the largest difference between two clocks: with one clock off by "
+        f"{shown(abs(skew_s), 's')}, the smallest safe max offset tried is {shown(min(safe), 's') if safe else 'none'}."
     )
-    columns: dict[str, Column] = {"smallest safe max offset": statistic("safe_s", "s")}
-    for think in df["think_s"].unique():
-        columns[f"restarts of {_when(think)}"] = only(statistic("cost", "share", "mean"), think_s=think)
-    costs = df.assign(cost=df["restarted"].where(df["max_offset_s"] == df["safe_s"]))
-    table = compared(costs, "skew_s", columns, heading="one clock is behind by")
-    details = [
-        "A max offset is safe if it follows the rule and no trial had a stale read or a shutdown. Restarts are those "
-        "at the smallest safe max offset; a dash means that none tried is safe."
-    ]
-    best = df[df["skew_s"] == df["skew_s"].min()]
-    window = np.minimum(best["max_offset_s"], best["think_s"])
-    best = best.assign(when=best["think_s"].map(_when), model=1 - np.exp(-best["writes"] * window))
-    panels = [
-        tables(df, "skew_s", "max_offset_s",
-               {"stale reads [%]": lambda rows: 100 * rows["stale"].mean(),
-                "servers shut down": lambda rows: rows["dead"].mean()},
-               title="Too small a max offset", x_label="max offset", y_label="one clock is behind by", harm=True),
-        lines(best, "max_offset_s", "restarted", by="when", model="model", title="Too large a max offset",
-              caption="At the smallest skew.", scale=100.0, x_label="max offset [s]", y_label="reads that restart [%]",
-              mean=True),
-    ]  # fmt: skip
-    return Conclusion(answer=answer, table=table, details=details, panels=panels)
 
 
 sweep = Sweep(
@@ -128,7 +89,19 @@ sweep = Sweep(
     measure=measure,
     seeds=5,
     metric="stale",
-    conclude=conclude,
+    titles={"stale": "stale reads", "dead": "servers shut down", "restarted": "reads that restart"},
+    shares=["stale", "restarted"],
+    conditions=["skew_s", "think_s"],
+    parts={
+        "too small": Part("A clock steps back by 300 ms", ["stale", "dead"], where={"skew_s": 0.3, "think_s": 0.0}),
+        "too large": Part("All clocks are nearly right", ["restarted"], where={"skew_s": 0.01, "think_s": 0.5}),
+    },
+    expected=[Model("formula", "restarted", restarts)],
+    lead=lead,
+    plots=[
+        {"kind": "heat", "x": "max_offset_s", "by": "skew_s", "y": ["stale", "dead"], "where": {"think_s": 0.0}},
+        {"x": "max_offset_s", "y": "restarted", "by": "think_s", "where": {"skew_s": 0.01}},
+    ],
     axes={
         "max_offset_s": "Largest difference between clocks that the store assumes, in seconds. A server shuts down "
         "beyond 80% of it, and a larger one restarts more reads of long transactions.",

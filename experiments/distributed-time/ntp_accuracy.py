@@ -11,16 +11,12 @@ from bench.errors import UsageError
 from bench.network import Exponential
 from bench.network.spec import Network, Regions
 from bench.runtime.sim.world import World
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.panels import lines, unfolded
-from bench.sweep.subsets import only
+from bench.sweep import Findings, Sweep
 from bench.units import nanoseconds
 from protocols.clocks.ntp import STAGES, Peer
 from protocols.node import MILLISECOND, SECOND
 
 ROUND_TRIP, BEHIND, POLLS = 40 * MILLISECOND, 70 * MILLISECOND, 400
-ESTIMATES = {"one exchange": "single", "fastest of 8": "filtered"}
 
 
 def possible(asymmetry_s: float, queueing_s: float) -> bool:
@@ -46,41 +42,19 @@ def errors(asymmetry_s: float, queueing_s: float, seed: int) -> dict[str, float]
     world.run(POLLS * SECOND)
     found = [mark.fields for mark in world.marks[STAGES:]]
     return {
-        **{
-            f"error_s.{name}": fmean(abs(each[key] - BEHIND) for each in found) / 1e9 for name, key in ESTIMATES.items()
-        },
+        "single_s": fmean(abs(each["single"] - BEHIND) for each in found) / 1e9,
+        "filtered_s": fmean(abs(each["filtered"] - BEHIND) for each in found) / 1e9,
         "within_bound": fmean(abs(each["filtered"] - BEHIND) <= each["bound"] for each in found),
     }
 
 
-def conclude(result: SweepResult) -> Conclusion:
-    """The error by asymmetry."""
-    df = unfolded(result.frame(), ["error_s"], "estimate", list(ESTIMATES)).dropna(subset="error_s")
-    if df.empty:
-        return Conclusion(answer="No trial was complete.")
-    worst = df[(df["asymmetry_s"] == df["asymmetry_s"].max()) & (df["queueing_s"] == df["queueing_s"].min())]
-    answer = (
-        f"If one direction takes {worst['asymmetry_s'].max() * 1e3:g} ms longer than the other, the offset is wrong by "
-        f"{worst['error_s'].mean() * 1e3:.1f} ms. A client knows only that the error is within half the round trip, "
-        f"which held for {df['within_bound'].mean():.0%} of the filtered estimates."
+def lead(found: Findings) -> str:
+    """The error that no filter removes, and the bound that a client knows."""
+    worst = max(found.every("filtered_s", queueing_s=0.0))
+    return (
+        f"If one direction takes {worst.at('asymmetry_s')} longer than the other, the offset is wrong by {worst}, and "
+        f"{found.trials()['within_bound'].mean():.0%} of the errors lay within the client's bound of half a round trip."
     )
-    names = [
-        f"{mean * 1e3:g} ms queueing, {estimate}" if mean else "no queueing"
-        for mean, estimate in zip(df["queueing_s"], df["estimate"], strict=True)
-    ]
-    panel = lines(
-        df.assign(ms=df["asymmetry_s"] * 1e3, line=names),
-        "ms",
-        "error_s",
-        by="line",
-        title="Error of the offset by the asymmetry of the path",
-        x_label="one direction takes longer than the other by [ms]",
-        y_label="mean error of the measured offset [ms]",
-        scale=1e3,
-    )
-    columns = {f"error, {name}": only(statistic("error_s", "s"), line=name) for name in dict.fromkeys(names)}
-    table = compared(df.assign(line=names, error_s=df["error_s"].round(6)), "asymmetry_s", columns)
-    return Conclusion(answer=answer, table=table, panels=[panel])
 
 
 sweep = Sweep(
@@ -90,8 +64,11 @@ sweep = Sweep(
     compute=errors,
     where=possible,
     seeds=8,
-    metric="error_s.fastest of 8",
-    conclude=conclude,
+    metric="filtered_s",
+    show=["single_s", "filtered_s"],
+    titles={"single_s": "error of one exchange", "filtered_s": "error of the fastest of 8"},
+    lead=lead,
+    plots=[{"x": "asymmetry_s", "y": ["single_s", "filtered_s"], "by": "queueing_s"}],
     axes={
         "queueing_s": "Mean time for which each message is queued, in seconds, at most 1. It is exponentially "
         "distributed, and adds an error that the fastest of 8 exchanges mostly avoids.",

@@ -9,19 +9,13 @@ from statistics import median
 
 from bench.faults.notation import parse_fault
 from bench.network import Constant, Lognormal, Network
-from bench.results.answer import shown
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import ahead, alone, comparable, credited, filled
-from bench.sweep.panels import lines, pairs
-from bench.sweep.subsets import only
+from bench.sweep import Findings, Part, Sweep
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
-from bench.units import listed, nanoseconds
+from bench.units import nanoseconds
 from bench.workload.spec import Workload
 
-WEAK = {"fifo", "causal"}
-"""The orders that are not total."""
+TOTAL = ["sequencer", "timestamps", "consensus"]
 
 
 def trial(part: str, order: str, nodes: int = 5) -> Trial:
@@ -48,60 +42,16 @@ def delivery(result: Result, record: RunRecord) -> dict[str, float | None]:
     return {"everywhere_s": median(took.values()) / 1e9 if took else None}
 
 
-def conclude(result: SweepResult) -> Conclusion:
-    """Messages, latency and outage by order."""
-    df = comparable(result, "everywhere_s")
-    if df.empty:
-        return Conclusion(answer="No trial was complete.")
-    calm, crash = (df[df["part"] == part] for part in ("calm", "crash"))
-    nodes = int(max(calm["nodes"], default=0))
-    largest = calm[calm["nodes"] == nodes]
-    panels = []
-    if not calm.empty:
-        times = {"at the sender": "p50_s", "at every member": "everywhere_s"}
-        panels = [
-            pairs(
-                largest,
-                "order",
-                times,
-                title=f"Latency, {nodes} members",
-                x_label=f"time from broadcast to delivery, {nodes} members [ms]",
-                scale=1e3,
-            ),
-            lines(
-                calm,
-                "nodes",
-                "messages_per_operation",
-                by="order",
-                title="Messages by the size of the group",
-                x_label="members",
-                y_label="messages per broadcast",
-            ),
-        ]
-    said = []
-    for kind, orders in (("Without a total order", WEAK), ("Of the total orders", set(df["order"]) - WEAK)):
-        quiet, crashed = (rows[rows["order"].isin(orders)] for rows in (largest, crash))
-        merits = [
-            (ahead(quiet, "order", "messages_per_operation"), "sent the fewest messages"),
-            (ahead(quiet, "order", "everywhere_s"), "delivered soonest"),
-            (ahead(crashed, "order", "unavailable_s"), "had the shortest outage after a crash"),
-        ]
-        if orders is WEAK and len(quiet):
-            count = shown(quiet["messages_per_operation"].median())
-            said.append(f"{kind}, a broadcast to {nodes} members takes {count} messages.")
-        elif len(orders & set(df["order"])) > 1:
-            said.append(f"{kind}, {credited(merits) or 'none is clearly ahead in these trials'}.")
-    columns = {
-        f"messages per broadcast, {nodes} members": only(statistic("messages_per_operation"), nodes=nodes),
-        "delivered at the sender": only(statistic("p50_s", "s"), nodes=nodes),
-        "delivered everywhere": only(statistic("everywhere_s", "s"), nodes=nodes),
-        "outage if one of 5 members is down for 2 s": only(statistic("unavailable_s", "s"), part="crash"),
-    }
-    if not said:  # nothing to compare with
-        outages = crash.groupby("order", sort=False)["unavailable_s"].median()
-        each = listed([f"{shown(outage, 's')} with {order}" for order, outage in outages.items()])
-        said.append(alone(df, "order") or f"A member that is down for 2 s causes an outage of {each}.")
-    return Conclusion(answer=" ".join(said), table=filled(compared(df, "order", columns)), panels=panels)
+def lead(found: Findings) -> str:
+    """What a total order adds, and which one recovers first from a crash."""
+    causal = found.of("messages_per_operation", order="causal", nodes=9)
+    fewest = min(found.every("messages_per_operation", order=TOTAL, nodes=9))
+    shortest, *others = sorted(found.every("unavailable_s", order=TOTAL, part="crash"))
+    found.require(all(map(shortest.beats, others)))
+    return (
+        f"A broadcast to 9 members takes {causal} messages in causal order and at least {fewest} in a total order "
+        f"({fewest.at('order')}), of which {shortest.at('order')} has the shortest outage after a crash ({shortest})."
+    )
 
 
 sweep = Sweep(
@@ -112,13 +62,23 @@ sweep = Sweep(
         "order": ["fifo", "causal", "sequencer", "timestamps", "consensus"],
         "nodes": [3, 5, 9],
     },
-    parts={"calm": ["nodes"], "crash": []},
     named=["part", "order"],
     trial=trial,
     measure=delivery,
     seeds=5,
     metric="p50_s",
-    conclude=conclude,
+    titles={"p50_s": "delivered at the sender", "everywhere_s": "delivered everywhere"},
+    parts={
+        "calm": Part(
+            "Nine members, without faults", ["messages_per_operation", "p50_s", "everywhere_s"], ["nodes"], {"nodes": 9}
+        ),
+        "crash": Part("One of five members is down for 2 s", ["unavailable_s"]),
+    },
+    lead=lead,
+    plots=[
+        {"kind": "bar", "x": "order", "y": ["p50_s", "everywhere_s"], "where": {"part": "calm", "nodes": 9}},
+        {"x": "nodes", "y": "messages_per_operation", "by": "order", "where": {"part": "calm"}},
+    ],
     axes={
         "part": "The scenario: no faults, to count messages and latency (calm), or one of 5 members is down for 2 s "
         "(crash). That member is the sequencer or leader if there is one.",

@@ -15,14 +15,9 @@ from bench.checkers.object.jepsen import check_set_full
 from bench.errors import unknown_name
 from bench.faults.notation import parse_fault
 from bench.history.readers.columns import operations_of
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, share_of
-from bench.sweep.findings import comparable
-from bench.sweep.panels import tables
-from bench.sweep.subsets import only
+from bench.sweep import Findings, Sweep
 from bench.trial import Result, Trial
 from bench.trial.presets import scripted
-from bench.units import plural
 from bench.workload.script import parse_call
 
 if TYPE_CHECKING:
@@ -72,27 +67,12 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     return {"lost": None if verdict.verdict == "unknown" else verdict.figures["lost"]}
 
 
-def conclude(result: SweepResult) -> Conclusion:
+def lead(found: Findings) -> str:
     """The trials that lost it."""
-    df = comparable(result, "lost")
-    if df.empty:
-        return Conclusion(answer="No trial was complete.")
-    names = {"mutant": "code that reuses dots", "real": "the correct code"}
-    told = ", and ".join(
-        f"in {rows['lost'].sum():.0f} of {plural(int(rows['lost'].count()), 'trial')} with {names[str(code)]}"
-        for code, rows in df.groupby("code", sort=False)
-    )
-    columns = {
-        f"trials that lost the write, {names[code]}": only(share_of("lost"), code=code) for code in df["code"].unique()
-    }
-    shares = {"trials that lost the acknowledged write [%]": lambda rows: 100 * rows["lost"].mean()}
-    named = df.assign(code=df["code"].map(names))
-    panel = tables(named, "incident", "code", shares, title="Trials that lost the write", harm=True)
-    return Conclusion(
-        answer=f"The acknowledged write was lost {told}. Every trial stages the incident, so this is not a rate.",
-        table=compared(df, "incident", columns),
-        details=["The checker set-full decides whether the write was lost."],
-        panels=[panel],
+    mutant, real = (found.trials(code=code)["lost"] for code in CODES)
+    return (
+        f"The acknowledged write was lost in {mutant.sum():.0f} of {mutant.count()} staged trials with code that "
+        f"reuses dots, and in {real.sum():.0f} of {real.count()} with the correct code."
     )
 
 
@@ -104,7 +84,13 @@ sweep = Sweep(
     measure=measure,
     seeds=5,
     metric="lost",
-    conclude=conclude,
+    show=["lost"],
+    titles={"lost": "trials that lost the write"},
+    shares=["lost"],
+    conditions=["incident"],
+    lead=lead,
+    plots=[{"kind": "heat", "x": "code", "by": "incident", "y": "lost"}],
+    biases=("Every trial stages the incident, so the share of trials is not a rate.",),
     axes={
         "incident": "How a server forgets how far it has numbered a key's writes: it loses its disk (dot-reused), or "
         "it drops the key's tombstone (doomstone).",

@@ -8,14 +8,9 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from bench.errors import UsageError
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import comparable
-from bench.sweep.panels import lines
-from bench.sweep.subsets import only
+from bench.sweep import Findings, Sweep
 from bench.trial import Result, Trial
 from bench.trial.presets import scripted
-from bench.units import listed
 from bench.workload.spec import Call
 
 if TYPE_CHECKING:
@@ -44,25 +39,14 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     return {"siblings": max((mark.fields["count"] for mark in marks), default=1)}
 
 
-def conclude(result: SweepResult) -> Conclusion:
+def lead(found: Findings) -> str:
     """Siblings after the most writes."""
-    df = comparable(result, "siblings")
-    if df.empty:
-        return Conclusion(answer="No trial was complete.")
-    names = {"vv": "plain version vectors", "dvv": "dotted version vectors"}
-    most = df.groupby("conflict", sort=False)["siblings"].max()
-    told = listed([f"{count:.0f} with {names.get(str(name), name)}" for name, count in most.items()])
-    df = df.assign(vectors=[names.get(name, name) for name in df["conflict"]])
-    columns = {
-        f"siblings with {name}": only(statistic("siblings", how="max"), vectors=name) for name in df["vectors"].unique()
-    }
-    panel = lines(df, "writes", "siblings", by="vectors", title="Siblings of two writers",
-                  x_label="writes by two clients in turn", y_label="most siblings that a read returns")  # fmt: skip
-    answer = (
-        f"After {df['writes'].max()} writes by two clients in turn, the number of siblings is {told}. "
-        f"Only {WRITERS} values are ever concurrent, so any further sibling is false."
+    plain = max(found.every("siblings", conflict="vv"))
+    dotted = found.of("siblings", conflict="dvv", writes=plain.point["writes"])
+    return (
+        f"After {plain.at('writes')} writes by two clients in turn, a key has {plain} siblings with plain version "
+        f"vectors, and {dotted} with dotted ones."
     )
-    return Conclusion(answer=answer, table=compared(df, "writes", columns), panels=[panel])
 
 
 sweep = Sweep(
@@ -73,7 +57,10 @@ sweep = Sweep(
     measure=measure,
     seeds=1,
     metric="siblings",
-    conclude=conclude,
+    show=["siblings"],
+    conditions=["writes"],
+    lead=lead,
+    plots=[{"x": "writes", "y": "siblings", "by": "conflict", "labels": {"vv": "plain", "dvv": "dotted"}}],
     axes={
         "conflict": "How the store detects concurrent writes: with a plain version vector (vv), or with a dotted "
         "version vector (dvv), which also identifies each single write.",

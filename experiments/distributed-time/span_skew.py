@@ -7,10 +7,7 @@ from __future__ import annotations
 
 from bench.faults.spec import ClockJump
 from bench.network import Constant, Network
-from bench.results.answer import shown
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.panels import lines, unfolded
+from bench.sweep import Findings, Sweep
 from bench.trial import Trial
 from bench.units import nanoseconds
 from bench.workload.spec import Workload
@@ -31,38 +28,15 @@ def trial(skew_s: float) -> Trial:
     )
 
 
-def conclude(result: SweepResult) -> Conclusion:
-    """The share of inverted hops by skew."""
-    df = result.frame()
-    if WALL not in df or (df := df[df["trial"] == "complete"].dropna(subset=WALL)).empty:
-        return Conclusion(answer="No live trial was complete, and only those have spans.")
-    df = df.assign(ms=df["skew_s"] * 1e3)
-    shares = df.groupby("skew_s")[WALL].mean()
-    found = "no child span began before its parent"
-    if shares.max() > 0:
-        found = (
-            f"child spans began before their parents from a skew of {shown(shares.index[shares > 0].min(), 's')} on, "
-            f"at worst {shown(shares.max(), 'share')} of those on another node"
-        )
-    columns = {
-        "out of order by wall clocks": statistic(WALL, "share", "mean"),
-        "out of order by Lamport time": statistic(LAMPORT, "share", "mean"),
-    }
-    both = df.rename(columns={WALL: "inverted.by wall clocks", LAMPORT: "inverted.by Lamport time"})
-    panel = lines(
-        unfolded(both, ["inverted"], "clock", ["by wall clocks", "by Lamport time"]),
-        "ms",
-        "inverted",
-        by="clock",
-        title="Spans that begin before their parents",
-        x_label="clocks are off by [ms]",
-        y_label="spans that begin before their parents [%]",
-        scale=100,
-        log_x=bool(df["ms"].min() > 0),
+def lead(found: Findings) -> str:
+    """From which skew on spans are inverted, and how many at worst."""
+    inverted = [each for each in found.every(WALL) if each.value]
+    found.require(bool(inverted))
+    first = min(inverted, key=lambda each: each.point["skew_s"])
+    return (
+        f"By wall clocks, spans begin before their parents from a skew of {first.at('skew_s')} on, at worst "
+        f"{max(inverted)} of those on another node, against {max(found.every(LAMPORT))} by Lamport time."
     )
-    logical = shown(df[LAMPORT].max(), "share") if df[LAMPORT].max() else "none"
-    answer = f"By wall clocks, {found}. By Lamport time, {logical} did."
-    return Conclusion(answer=answer, table=compared(df, "skew_s", columns), panels=[panel])
 
 
 sweep = Sweep(
@@ -73,7 +47,11 @@ sweep = Sweep(
     seeds=0,
     live=2,
     metric=WALL,
-    conclude=conclude,
+    show=[WALL, LAMPORT],
+    titles={WALL: "out of order by wall clocks", LAMPORT: "out of order by Lamport time"},
+    shares=[WALL, LAMPORT],
+    lead=lead,
+    plots=[{"x": "skew_s", "y": [WALL, LAMPORT], "title": "Spans that begin before their parents"}],
     axes={
         "skew_s": "How far one server's clock is ahead and another's behind, in seconds. Spans appear out of order "
         "once two clocks differ by more than a message takes, which is 20 ms.",

@@ -6,29 +6,19 @@ those snapshots keep. Max offset and epsilon are set to what the skew calls for.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
-import pandas as pd
-
 from bench.network import Constant, Exponential, Network
 from bench.network.latency import Mixture
-from bench.results.answer import shown
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, share_of, statistic
-from bench.sweep.findings import comparable, credited
-from bench.sweep.panels import tables
+from bench.sweep import Findings, Part, Sweep
 from bench.trial import Trial
 from bench.units import listed, nanoseconds
 from bench.workload.spec import Workload
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
 
 ORDERS = {
     "one order": "serializable",
     "session order": "strong-session-snapshot-isolation",
     "real-time order": "strict-serializable",
 }
+BROKE = [f"broke.{model}" for model in ORDERS.values()]
 UNEVEN = Mixture(((0.8, Constant(200_000)), (0.2, Exponential(30_000_000))))
 """One message in five is slow, so that whole writes fit between the reads of one snapshot."""
 
@@ -47,46 +37,15 @@ def trial(clock: str, skew_s: float) -> Trial:
     )
 
 
-def broken(model: str) -> Callable[[pd.DataFrame], float]:
-    """The percentage of some trials whose history is not found to satisfy the model."""
-    return lambda rows: 100 * float((rows[f"holds.{model}"] != "valid").mean())
-
-
-def conclude(result: SweepResult) -> Conclusion:
+def lead(found: Findings) -> str:
     """The orders that each clock kept in all its trials."""
-    df = comparable(result, "p99_s")
-    if df.empty:
-        return Conclusion(answer="No trial was complete.")
     clocks: dict[str, list[str]] = {}
-    for clock, rows in df.groupby("clock", sort=False):
-        orders = [name for name, model in ORDERS.items() if not broken(model)(rows)]
-        kept = "all three orders" if len(orders) == len(ORDERS) else listed(orders) or "no order"
-        clocks.setdefault(kept, []).append(str(clock))
-    said = credited((listed(names), f"kept {kept}") for kept, names in clocks.items())
-    worst = df[df["skew_s"] == df["skew_s"].max()]
-    worst = worst.assign(**{name: worst[f"holds.{model}"] != "valid" for name, model in ORDERS.items()})
-    columns = {f"trials that broke {name}": share_of(name) for name in ORDERS} | {
-        "p99 latency": statistic("p99_s", "s")
-    }
-    details = [
-        f"{clock}, {skew * 1e3:g} ms: "
-        + ", ".join(f"{name} broken in {broken(model)(rows):.0f}%" for name, model in ORDERS.items())
-        + f" of trials; p99 {rows['p99_s'].median() * 1e3:.0f} ms."
-        for (clock, skew), rows in df.groupby(["clock", "skew_s"], sort=False)
-    ]
-    skews = df["skew_s"].map(lambda skew: f", skew {shown(skew, 's')}")
-    cases = [df.assign(case=name + skews, broke=df[f"holds.{model}"] != "valid") for name, model in ORDERS.items()]
-    # Without the cells' numbers, the rows stay grouped by order.
-    panel = tables(pd.concat(cases).assign(cell=0), "case", "clock",
-                   {"trials that broke the order [%]": lambda rows: 100 * rows["broke"].mean()},
-                   title="Trials that broke each order", y_label="order", harm=True)  # fmt: skip
-    return Conclusion(
-        answer=f"With clocks off by up to {shown(df['skew_s'].max(), 's')}, {said}. Only truetime promises real-time "
-        "order, and both it and hlc assume a bound that covers the skew.",
-        table=compared(worst, "clock", columns),
-        details=["One order means serializable, and real-time order strict serializable.", *details],
-        panels=[panel],
-    )
+    for clock, trials in found.trials().groupby("clock", sort=False):
+        kept = [name for name, model in ORDERS.items() if (trials[f"holds.{model}"] == "valid").all()]
+        clocks.setdefault("all three orders" if kept == list(ORDERS) else listed(kept) or "no order", []).append(
+            str(clock)
+        )
+    return f"In these trials, {'; '.join(f'{listed(names)} kept {kept}' for kept, names in clocks.items())}."
 
 
 sweep = Sweep(
@@ -96,7 +55,10 @@ sweep = Sweep(
     trial=trial,
     seeds=12,
     metric="p99_s",
-    conclude=conclude,
+    titles={f"broke.{model}": f"broke {name}" for name, model in ORDERS.items()},
+    parts={"15 ms": Part("Trials with clocks off by up to 15 ms", BROKE, where={"skew_s": 0.015})},
+    lead=lead,
+    plots=[{"kind": "heat", "x": "clock", "by": "skew_s", "y": BROKE, "title": "Trials that broke each order"}],
     axes={
         "clock": "Where timestamps come from: the wall clock (wall), a logical counter (lamport), a hybrid of both "
         "(hlc), or an interval of uncertainty that each commit waits out (truetime).",

@@ -12,11 +12,7 @@ from random import Random
 import msgspec
 
 from bench.errors import UsageError
-from bench.results.answer import shown
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import comparable
-from bench.sweep.panels import lines
+from bench.sweep import Findings, Part, Sweep
 from protocols.clocks import pruned
 from protocols.clocks.vectors import Vector, Version, order
 
@@ -51,33 +47,15 @@ def compute(actors: int, limit: int, behind: int, seed: int) -> dict[str, float]
     }
 
 
-def conclude(result: SweepResult) -> Conclusion:
+def lead(found: Findings) -> str:
     """Size against false siblings, with the most actors."""
-    df = comparable(result, "bytes")
-    if df.empty:
-        return Conclusion(answer="No trial was complete.")
-    df = df.assign(pruning=[f"at most {limit} entries" if limit else "unpruned" for limit in df["limit"]])
-    most = df["actors"].max()
-    largest = df[df["actors"] == most]
-    means = largest.groupby("pruning", sort=False)[["bytes", "false_siblings"]].mean()
-    size, false = means["bytes"], means["false_siblings"]
-    conflicts = "No comparison found a false conflict."
-    if false.max() > 0:
-        conflicts = f"With {false.idxmax()}, {shown(false.max(), 'share')} of comparisons find a false conflict."
-    answer = f"With {most} actors, a vector takes {shown(size.max())} bytes ({size.idxmax()}). {conflicts}"
-    columns = {
-        "entries": statistic("entries", how="mean"),
-        "bytes": statistic("bytes", how="mean"),
-        "comparisons that find a false conflict": statistic("false_siblings", "share", "mean"),
-    }
-    panels = [
-        lines(df, "actors", "false_siblings", by="pruning", title="False siblings", scale=100.0, log_x=True,
-              x_label="actors that write the key", y_label="comparisons that find a false conflict [%]"),
-        lines(df, "actors", "bytes", by="pruning", title="Size of a vector", log_x=True, log_y=True,
-              x_label="actors that write the key", y_label="size of a vector [bytes]"),
-    ]  # fmt: skip
-    table = compared(largest, "pruning", columns, heading=f"vector of {most} actors")
-    return Conclusion(answer=answer, table=table, panels=panels)
+    whole = max(found.every("bytes", limit=0))
+    false = max(found.every("false_siblings", actors=whole.point["actors"]))
+    found.require(false.value > 0)
+    return (
+        f"With {whole.at('actors')} actors, a vector takes {whole} bytes, and if it is pruned to {false.at('limit')} "
+        f"entries, {false} of the comparisons find a false conflict."
+    )
 
 
 sweep = Sweep(
@@ -88,7 +66,14 @@ sweep = Sweep(
     where=possible,
     seeds=3,
     metric="false_siblings",
-    conclude=conclude,
+    titles={"false_siblings": "comparisons that find a false conflict"},
+    shares=["false_siblings"],
+    parts={"most": Part("With 200 actors", ["entries", "bytes", "false_siblings"], where={"actors": 200})},
+    lead=lead,
+    plots=[
+        {"x": "actors", "y": metric, "by": "limit", "labels": {"0": "unpruned"}}
+        for metric in ("false_siblings", "bytes")
+    ],
     axes={
         "actors": "Number of actors that write the key, at most 1,000. An unpruned vector has an entry for each.",
         "limit": "Most entries that a vector keeps before the oldest is pruned; 0 means no pruning. A lower limit "

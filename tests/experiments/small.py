@@ -11,7 +11,7 @@ from typing import Any
 from bench.execution.worker import run_one
 from bench.provenance import ROOT
 from bench.report.plotting.style import style
-from bench.sweep import Conclusion, Description, Row, Sweep, SweepResult
+from bench.sweep import Conclusion, Description, Findings, Row, Sweep, SweepResult
 from bench.sweep.concluding import conclusion_of
 from bench.sweep.presenting import presentation
 
@@ -61,6 +61,13 @@ def concluded(name: str, result: SweepResult) -> Conclusion:
         with style():
             assert panel.draw().axes, panel.title
     return found
+
+
+def findings(name: str, *overrides: str, seeds: int = 1) -> Findings:
+    """The values of a small run, whose conclusion and plots must not fail."""
+    result = run(name, *overrides, seeds=seeds)
+    concluded(name, result)
+    return Findings(result)
 
 
 def leader(found: Conclusion) -> Any:

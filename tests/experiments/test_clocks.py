@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
-import re
 import shlex
+from typing import Any
 
 import pytest
+from pytest import approx
 
 from bench.errors import EXIT_VALID
+from bench.sweep import Findings
 from tests.experiments.commands import Incident, checks, incidents, replay
 from tests.experiments.small import concluded, run
 
@@ -17,31 +19,32 @@ INCIDENTS = incidents(SECTION)
 
 
 @pytest.mark.parametrize(
-    ("name", "overrides", "said"),
+    ("name", "overrides", "metric", "where", "value"),
     [
-        ("timestamp_order", "skew_s=0.015", "wall kept no order.*truetime kept all three orders"),
-        ("max_offset", "skew_s=0.09 max_offset_s=0.1,0.25", "90 ms behind, the smallest safe .* is 250 ms"),
-        ("max_offset", "skew_s=0.2 max_offset_s=0.05,0.25,0.5 think_s=0", "200 ms behind, the smallest .* is 500 ms"),
-        (
-            "commit_wait",
-            "epsilon_s=0.004,0.1 sync_s=0.00025",
-            r"4 ms, a commit takes at least 8\.\d+ ms.* 12\d commits",
+        ("timestamp_order", "skew_s=0.015", "broke.serializable", {"clock": "wall"}, 1),
+        ("timestamp_order", "skew_s=0.015 clock=truetime", "broke.strict-serializable", {}, 0),
+        ("max_offset", "skew_s=0.09 max_offset_s=0.1 think_s=0", "dead", {}, 1),
+        ("max_offset", "skew_s=0.09 max_offset_s=0.25 think_s=0", "dead", {}, 0),
+        ("commit_wait", "epsilon_s=0.004 sync_s=0.00025 overlap=1", "commits", {"clients": 8}, approx(125, rel=0.03)),
+        ("commit_wait", "epsilon_s=0.004 sync_s=0.01 clients=1", "write_s", {"overlap": 0}, approx(0.018, abs=0.001)),
+        ("lww_clock_skew", "'scheme=register, hlc' skew_s=0.2,1", "broke.read-your-writes", {"skew_s": 0.2}, 0),
+        ("lww_clock_skew", "'scheme=register, hlc' skew_s=1", "broke.read-your-writes", {}, 1),
+        ("vector_size", "actors=3,20", "false_siblings", {"actors": 20, "limit": 10}, approx(0.5, abs=0.05)),
+        ("vector_size", "actors=3,20", "false_siblings", {"actors": 20, "limit": 0}, 0),
+        ("sibling_explosion", "writes=10,30", "siblings", {"writes": 30, "conflict": "vv"}, 30),
+        ("sibling_explosion", "writes=10,30", "siblings", {"writes": 30, "conflict": "dvv"}, 2),
+        *(
+            ("reused_dots", f"incident={incident}", "lost", {"code": code}, lost)
+            for incident in ("dot-reused", "doomstone")
+            for code, lost in (("mutant", 1), ("real", 0))
         ),
-        ("commit_wait", "epsilon_s=0,0.004 sync_s=0.01 clients=1", r"4 ms, commit wait adds 0\.\d to (7\.9|8\.\d) ms"),
-        ("lww_clock_skew", "'scheme=register, hlc' skew_s=0.2,1", r"(?m)^register, hlc \|.*\| 1 s$"),
-        ("vector_size", "actors=3,20", r"(?s)unpruned [^\n]*\| 0%\n.*10 entries [^\n]*\| (4[6-9]|5[0-4])(\.\d)?%"),
-        ("sibling_explosion", "writes=10,30", "30 with plain version vectors and 2 with dotted"),
-        ("reused_dots", "code=mutant", "lost in 2 of 2 trials with code that reuses dots"),
-        ("reused_dots", "code=real", "lost in 0 of 2 trials with the correct code"),
     ],
 )
-def test_the_answer(name: str, overrides: str, said: str) -> None:
+def test_the_value(name: str, overrides: str, metric: str, where: dict[str, Any], value: float) -> None:
     script = f"distributed-time/{name}"
     result = run(script, *shlex.split(overrides))
-    found = concluded(script, result)
-    assert found.table
-    rows = [" | ".join([row.setting, *found.table.cells(row)]) for row in found.table.rows]
-    assert re.search(said, "\n".join([found.answer, *rows]))
+    concluded(script, result)
+    assert Findings(result).of(metric, **where).value == value
     assert {row.result.exit_code() for row in result.rows} == {EXIT_VALID}
 
 

@@ -123,13 +123,12 @@ def brief_table(summary: Summary, chosen: Collection[Group] = (), width: int = W
 
 
 def _of_the_script(fields: list[_Field], summary: Summary) -> list[_Field]:
-    """A script that builds its own trials and names its metrics gets these in its order, and harm and the verdict."""
-    if summary.command or not summary.asked:
+    """A script that names the metrics of its table gets these in its order. A sentence reports any harm."""
+    if not summary.own_table:
         return fields
     names = [*summary.goal.columns.values(), *(each.name for each in summary.asked)]
     named = [each for name in dict.fromkeys(names) for each in fields if each.metric and each.metric.name == name]
-    harms = [each for each in fields if each.metric and each.metric.harm and each not in named]
-    return [*named, *harms, *(each for each in fields if each.heading in (VERDICT, "harm", "limit"))]
+    return [*named, *(each for each in fields if each.alarms or each.heading == "limit")] if named else fields
 
 
 def _ranked(fields: Sequence[_Field], summary: Summary) -> list[_Field]:
