@@ -113,7 +113,7 @@ def _draw_expected(place: Place, expected: pd.DataFrame, plot: Plot, bottom: Bot
     colours, drawn = layout.line_styles(plot)["palette"], []
     mark_of = marks.expected(name for group in plot.groups for _, name in group.expected)
     for (line, name), rows in expected[expected["panel"] == place.panel].groupby(["line", "name"], sort=False):
-        colour, width = colours[line], 0.9 * is_ordered(bottom.values)
+        colour, width = colours[str(line)], 0.9 * is_ordered(bottom.values)
         place.axes.plot(rows["x"], rows["y"], ":", color=colour, lw=width, zorder=3, scalex=False, scaley=False)
         for x, y in zip(rows["x"], rows["y"], strict=True):
             drawn.append(marks.draw(place.axes, x, y, mark_of[str(name)], look, colour))

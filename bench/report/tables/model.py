@@ -44,6 +44,7 @@ def seconds_text(value: float | None) -> str:
         return "0"
     if math.isinf(value):
         return BEYOND
+    value = float(f"{value:.3g}") if abs(value) < 100 else value  # first, because 999.6 us is 1.00 ms
     unit, size = unit_for(value)
     return f"{_three(value / size)} {unit}"
 
