@@ -219,4 +219,6 @@ class _Tabulated(Group):
 def _tabulated(cell: Compared, model: Model) -> Group:
     point = {axis: value.item() if isinstance(value, np.generic) else value for axis, value in cell.point.items()}
     found = Estimate.of(Reading(value, value, value) for value in cell.values)
-    return _Tabulated(point, "", (), variant="measured", expected={(model.metric, "model"): cell.predicted}, found=found)
+    return _Tabulated(
+        point, "", (), variant="measured", expected={(model.metric, "model"): cell.predicted}, found=found
+    )

@@ -38,7 +38,9 @@ def trial(sloppy: bool, trouble: str) -> Trial:
 def lead(found: Findings) -> str:
     """Both sides of the trade, under the fault at which they are furthest apart."""
     strict = max(found.every("unserved", sloppy=False))
-    sloppy, stale = (found.of(each, sloppy=True, trouble=strict.point["trouble"]) for each in ("unserved", "stale_reads"))
+    sloppy, stale = (
+        found.of(each, sloppy=True, trouble=strict.point["trouble"]) for each in ("unserved", "stale_reads")
+    )
     return (
         f"With {strict.at('trouble')}, a sloppy quorum leaves {sloppy} of the requests unserved instead of {strict}, "
         f"but {stale} of its reads are stale."
