@@ -199,10 +199,10 @@ class _Drawing:
             canvas.text(self.gutter - 18, y + 3.6, milliseconds(time, resolution), 10.5, FAINT, 'text-anchor="end"')
         for sooner, later in self.axis.cut:
             y = (self.axis(sooner) + self.axis(later)) / 2
-            x = self.gutter - 15
-            canvas.rect(x, y - 5, 10, 10, "#ffffff")
+            left = self.gutter - 15
+            canvas.rect(left, y - 5, 10, 10, "#ffffff")
             canvas.add(
-                f'<path d="M{x} {y + 1:.1f}q2.5 -5 5 0t5 0M{x} {y + 5:.1f}q2.5 -5 5 0t5 0"'
+                f'<path d="M{left} {y + 1:.1f}q2.5 -5 5 0t5 0M{left} {y + 5:.1f}q2.5 -5 5 0t5 0"'
                 f' stroke="{FAINT}" fill="none"',
                 f"{milliseconds(later - sooner, resolution)} ms in which nothing drawn happens",
             )

@@ -27,8 +27,8 @@ from bench.results.table import Cell, Table
 from bench.summary import Group, summarize
 from bench.sweep import SweepResult
 
-from ..test_opening import LOST
 from ..test_trial_pages import made, stored
+from .test_harm import LOST
 
 QUORUMS = "leaderless read_level=1,3 latency=1ms,20ms --param write_level=1"
 FRESH, SURVIVED = "reads see every write", "failures survived"
