@@ -10,6 +10,7 @@ from ..metrics.catalog import OUTAGE
 from ..results.grid import PART, UNUSED
 from ..results.presentation import StoredPart
 from ..results.result import SweepResult
+from .sweeps import summarize
 
 
 def parts_of(result: SweepResult) -> list[tuple[StoredPart, SweepResult]]:
@@ -27,6 +28,12 @@ def parts_of(result: SweepResult) -> list[tuple[StoredPart, SweepResult]]:
         if own.rows and (part.show or not asks_for_choice or (described.choose and not takes_part)):
             found.append((part, own))
     return found
+
+
+def makes_a_choice(result: SweepResult) -> bool:
+    """Return whether the answer begins with a choice. There is none if only parts without the settings have run."""
+    summary = summarize(result)
+    return summary.choice_first and not (result.description.choose and summary.by_setting is None)
 
 
 def _values_of_the_axis(result: SweepResult) -> list[StoredPart]:

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 from ..report.sentences.conclusions import concluded, failure_of
 from ..results.files import warn_once
 from ..results.result import Conclusion, SweepResult
-from ..summary import summarize
+from ..summary.parts import makes_a_choice
 from .findings import Findings, NotShown
 from .plots import script_panels
 
@@ -41,7 +41,7 @@ def _led(sentence: str, conclusion: Conclusion, sweep: Sweep, result: SweepResul
     described = result.description
     if described.want != sweep.want or (described.decide and not sweep.decide):
         return replace(conclusion, details=(sentence, *conclusion.details))
-    if summarize(result).choice_first:
+    if makes_a_choice(result):
         return replace(conclusion, answer=f"{sentence}\n{conclusion.answer}")
     details = (*conclusion.answer.splitlines(), *conclusion.details)
     return replace(conclusion, answer=sentence, details=details, ruling=None)

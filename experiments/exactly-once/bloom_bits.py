@@ -10,10 +10,7 @@ from math import exp
 
 from bench.errors import UsageError
 from bench.network import Constant, Network
-from bench.results.answer import shown
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, share_of, statistic
-from bench.sweep.panels import lines
+from bench.sweep import Findings, Model, Sweep
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
 from bench.units import nanoseconds
@@ -48,30 +45,11 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     return {"lost": result.figures["effects.lost"] / result.figures["effects.requests"]}
 
 
-def conclude(result: SweepResult) -> Conclusion:
-    """Losses by size, beside the formula."""
-    df = result.complete("lost")
-    if not len(df):
-        return Conclusion(answer="No trial was complete.")
-    df = df.assign(
-        model=list(map(predicted, df["bits"], df["fill"])),
-        filled=[f"filled to {fill:.0%}" for fill in df["fill"]],
-        filter=[
-            f"{bits:g} bits per id, filled to {fill:.0%}" for bits, fill in zip(df["bits"], df["fill"], strict=True)
-        ],
-    )
-    lost = df.groupby("filter")["lost"].mean()
-    answer = (
-        f"The worst filter ({lost.idxmax()}) lost {shown(lost.max(), 'share')} of the messages. Use a Bloom filter "
-        "alone only where a message may be lost, and size it for the most ids that it will ever hold."
-    )
-    columns = {
-        "messages lost": share_of("effects.lost", "effects.requests"),
-        "predicted": statistic("model", "share", source="computed"),
-    }
-    panel = lines(df, "bits", "lost", by="filled", model="model", title="Lost to false positives", scale=100.0,
-                  x_label="bits per id of capacity", y_label="messages lost [%]", mean=True)  # fmt: skip
-    return Conclusion(answer=answer, table=compared(df, ["filter", "messages", "runtime"], columns), panels=[panel])
+def lead(found: Findings) -> str:
+    """The filter that loses most."""
+    worst = max(found.every("lost"))
+    bits, fill = worst.point["bits"], worst.point["fill"]
+    return f"A filter of {bits:g} bits per id, filled to {fill:.0%}, lost {worst} of the messages."
 
 
 sweep = Sweep(
@@ -89,7 +67,15 @@ sweep = Sweep(
         "quickly.",
         "messages": "Approximate number of messages in a trial. More messages resolve smaller losses.",
     },
-    conclude=conclude,
+    show=["lost"],
+    titles={"lost": "messages lost"},
+    shares=["lost"],
+    expected=[Model("formula", "lost", predicted)],
+    lead=lead,
+    plots=[{"x": "bits", "y": "lost", "by": "fill", "x_label": "bits per id of capacity"}],
+    stated=[
+        "Use a Bloom filter alone only where a message may be lost, and size it for the most ids that it will hold."
+    ],
 )
 
 if __name__ == "__main__":

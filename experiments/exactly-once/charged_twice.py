@@ -9,15 +9,11 @@ from __future__ import annotations
 
 from typing import Any
 
-import pandas as pd
 from msgspec.structs import replace
 
 from bench.faults.spec import Crash, SendOmission
 from bench.network import Constant, Network
-from bench.results.answer import Comparison
-from bench.sweep import Conclusion, Panel, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.panels import lines, pairs, tables
+from bench.sweep import Model, Part, Sweep
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
 from bench.units import nanoseconds
@@ -39,7 +35,6 @@ PATTERNS: dict[str, tuple[str, dict[str, Any]]] = {
 DELAY, RATE, LOAD_S, IN_FLIGHT = nanoseconds(0.001), 200.0, 10.0, 25
 CAPPED = RetryConfig(tries=20, backoff_s=1.0, backoff_max_s=30.0)
 """The retries of the part ``lossy-window``."""
-RULE = f"A window must cover the time from a request's first try to its last, plus {MARGIN_S:g} s for delays."
 
 
 def trial(part: str, **point: Any) -> Trial:
@@ -103,90 +98,9 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     return {name: result.figures[f"effects.{figure}"] / requests for name, figure in names.items()}
 
 
-def _patterns(df: pd.DataFrame) -> Panel:
-    return pairs(df, "pattern", {"lost": "lost", "duplicated": "duplicated"}, scale=100.0,
-                 title="Lost and duplicated, by pattern", x_label="requests lost or duplicated [%]")  # fmt: skip
-
-
-def _retries(df: pd.DataFrame) -> tuple[Comparison, Panel]:
-    df = df.assign(model=(1 - (1 - df["loss"]) ** 2) ** df["tries"])
-    columns = {
-        "outcome unknown": statistic("unknown", "share", "mean"),
-        "predicted": statistic("model", "share", source="computed"),
-        "unknown, and took effect": statistic("unknown_done", "share", "mean"),
-    }
-    panel = lines(df, "tries", "unknown", by="loss", model="model", scale=100.0, mean=True, log_x=True,
-                  title="Requests whose client gives up", x_label="tries before the client gives up",
-                  y_label="requests with an unknown outcome [%]")  # fmt: skip
-    return compared(df, ["tries", "loss"], columns), panel
-
-
-def _by_window(df: pd.DataFrame, by: list[str]) -> Comparison:
-    """The share of duplicated requests, with a column for each window."""
-    shares = {
-        f"duplicated, window of {window_s:,g} s": df["duplicated"].where(df["window_s"] == window_s)
-        for window_s in df["window_s"].unique()
-    }
-    return compared(df.assign(**shares), by, {name: statistic(name, "share", "mean") for name in shares})
-
-
-def _duplicates(df: pd.DataFrame, condition: str, caption: str = "") -> Panel:
-    shares = {f"requests applied twice, {condition} [%]": lambda cell: 100 * cell["duplicated"].mean()}
-    return tables(df, "window_s", "outage_s", shares, title=f"Requests in flight at an outage, {condition}", harm=True,
-                  caption=caption, x_label="length of the outage", y_label="ids are kept for")  # fmt: skip
-
-
-def conclude(result: SweepResult) -> Conclusion:
-    """The window that follows from the retries, and a plot of each part. Without patterns, one part has a table."""
-    df = result.complete("duplicated")
-    patterns, retries, window, lossy_window = (df[df["part"] == part] for part in PARTS)
-    span_s = CAPPED.span_s
-    comparisons, panels = [], [_patterns(patterns)] if len(patterns) else []
-    if len(lossy_window):
-        caption = f"An outage beyond {span_s:g} s duplicates nothing, but leaves outcomes unknown."
-        comparisons.append(_by_window(lossy_window, ["outage_s", "loss"]))
-        panels.append(_duplicates(lossy_window, "with lost messages", caption))
-    if len(window):
-        comparisons.append(_by_window(window, ["outage_s", "backoff_max_s"]))
-        panels += [_duplicates(rows, f"backoff capped at {cap:,g} s") for cap, rows in window.groupby("backoff_max_s")]
-    if len(retries):
-        table, panel = _retries(retries)
-        comparisons.append(table)
-        panels.append(panel)
-    if len(retries) == len(df):
-        answer = "With a loss of p, the outcome of (1 - (1 - p)^2)^n of the requests is unknown after n tries."
-    else:
-        answer = (
-            f"Keep each id for a window of at least {span_s + MARGIN_S:g} s, assuming that the client's last try "
-            f"comes within {span_s:g} s of its first."
-        )
-    return Conclusion(
-        answer=answer,
-        table=None if len(patterns) else comparisons[0],
-        details=[RULE],
-        panels=panels,
-    )
-
-
-PARTS = {
-    "patterns": ("pattern", "loss"),
-    "retries": ("tries", "loss"),
-    "window": ("outage_s", "window_s", "backoff_max_s"),
-    "lossy-window": ("outage_s", "window_s", "loss"),
-}
 sweep = Sweep(
     name="charged-twice",
     question="A customer was charged twice, an event was lost: which pattern, which retries, which window?",
-    grid={
-        "part": list(PARTS),
-        "pattern": list(PATTERNS),
-        "loss": [0.1],
-        "tries": [1, 2, 3, 5],
-        "outage_s": [30.0, 70.0, 260.0, 1800.0],
-        "window_s": [120.0, 300.0, 600.0, 86400.0],
-        "backoff_max_s": [30.0, 3600.0],
-    },
-    parts=PARTS,
     named=("pattern",),
     live_where=lambda part, **_: part == "patterns",
     trial=trial,
@@ -195,8 +109,6 @@ sweep = Sweep(
     metric="duplicated",
     choose=("pattern",),
     want="allow lost_effects, allow duplicated_effects, no lost, no duplicated, then p50",
-    shares=("lost", "duplicated", "unknown"),
-    titles={"lost": "requests lost", "duplicated": "applied twice", "unknown": "requests with an unknown outcome"},
     axes={
         "part": "The experiment: patterns compares ways to send a request, retries varies the number of tries, window "
         "has an outage without lost retries, and lossy-window has the same outage with lost messages.",
@@ -211,7 +123,51 @@ sweep = Sweep(
         "backoff_max_s": "Longest wait between two tries. The wait starts at 1 s and doubles, so a high cap delays "
         "the first retry after an outage.",
     },
-    conclude=conclude,
+    grid={
+        "part": ["patterns", "retries", "window", "lossy-window"],
+        "pattern": list(PATTERNS),
+        "loss": [0.1],
+        "tries": [1, 2, 3, 5],
+        "outage_s": [30.0, 70.0, 260.0, 1800.0],
+        "window_s": [120.0, 300.0, 600.0, 86400.0],
+        "backoff_max_s": [30.0, 3600.0],
+    },
+    parts={
+        "patterns": Part(axes=["pattern", "loss"]),
+        "retries": Part("How many outcomes stay unknown?", ["unknown", "unknown_done"], ["tries", "loss"]),
+        "window": Part(
+            "An outage without lost messages, and a backoff of up to 30 s",
+            ["duplicated"],
+            ["outage_s", "window_s", "backoff_max_s"],
+            {"backoff_max_s": 30.0},
+        ),
+        "lossy-window": Part("The same with lost messages", ["duplicated"], ["outage_s", "window_s", "loss"]),
+    },
+    shares=("lost", "duplicated", "unknown", "unknown_done"),
+    titles={
+        "lost": "requests lost",
+        "duplicated": "applied twice",
+        "unknown": "outcome unknown",
+        "unknown_done": "unknown, and took effect",
+    },
+    expected=[Model("formula", "unknown", lambda loss, tries: (1 - (1 - loss) ** 2) ** tries)],
+    plots=[
+        {"kind": "bar", "x": "pattern", "y": ["lost", "duplicated"], "where": {"part": "patterns"}},
+        {
+            "kind": "heat",
+            "x": "outage_s",
+            "by": "window_s",
+            "y": "duplicated",
+            "where": {"part": "lossy-window"},
+            "caption": f"An outage beyond {CAPPED.span_s:g} s duplicates nothing, but leaves outcomes unknown.",
+        },
+        {"kind": "heat", "x": "outage_s", "by": "window_s", "y": "duplicated", "where": {"part": "window"}},
+        {"x": "tries", "y": "unknown", "where": {"part": "retries"}},
+    ],
+    stated=[
+        f"Keep each id from a request's first try to its last, plus {MARGIN_S:g} s for delays: here for "
+        f"{CAPPED.span_s + MARGIN_S:g} s."
+    ],
 )
 
 if __name__ == "__main__":

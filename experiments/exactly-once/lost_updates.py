@@ -6,10 +6,7 @@ Simulated, without faults. Increments of one counter arrive at random; each read
 from __future__ import annotations
 
 from bench.network import Constant, Network
-from bench.results.answer import shown
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.panels import lines
+from bench.sweep import Findings, Model, Sweep
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
 from bench.units import nanoseconds
@@ -41,38 +38,19 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     }
 
 
-def conclude(result: SweepResult) -> Conclusion:
+def predicted(think_s: float, write: str, rate: float) -> float:
+    """An update is lost if it arrives between another one's read and write."""
+    overlap = rate * (think_s + 2 * DELAY_S)
+    return 0.0 if write == "If-Match" else overlap / (1 + overlap)
+
+
+def lead(found: Findings) -> str:
     """What is lost without the condition, and refused with it."""
-    df = result.complete("lost")
-    if not len(df):
-        return Conclusion(answer="No trial was complete.")
-    overlap = df["rate"] * (df["think_s"] + 2 * DELAY_S)
-    df = df.assign(overlap=df["rate"] * df["think_s"], model=overlap / (1 + overlap) * (df["write"] != "If-Match"))
-    answers = []
-    for write, rows in df.groupby("write", sort=False):
-        worst = rows.groupby("cell")[["lost", "refused"]].mean().max()
-        lost = f"up to {shown(worst['lost'], 'share')}" if worst["lost"] else "none"
-        refused = f", and up to {shown(worst['refused'], 'share')} were refused after five tries" * bool(
-            worst["refused"]
-        )
-        answers.append(
-            f"{'With' if write == 'If-Match' else 'Without'} If-Match, {lost} of the updates were lost{refused}."
-        )
-    columns = {
-        "updates lost": statistic("lost", "share", "mean"),
-        "predicted loss": statistic("model", "share", source="computed"),
-        "412 replies per update": statistic("conflicts", how="mean"),
-        "refused after five tries": statistic("refused", "share", "mean"),
-    }
-    table = compared(df.assign(think_time_s=df["think_s"]), ["think_time_s", "write", "rate", "runtime"], columns)
-    label = "updates that arrive between a read and its write"
-    panels = [
-        lines(df, "overlap", "lost", by="write", model="model", title="Lost updates", scale=100.0, log_x=True,
-              x_label=label, y_label="updates that are lost [%]", mean=True),
-        lines(df, "overlap", "conflicts", by="write", title="Conflicts", log_x=True, x_label=label,
-              y_label="412 replies per update", mean=True),
-    ]  # fmt: skip
-    return Conclusion(answer=" ".join(answers), table=table, panels=panels)
+    lost, refused = (max(found.every(metric, write="If-Match")) for metric in ("lost", "refused"))
+    return (
+        f"Without If-Match up to {max(found.every('lost', write='unconditional'))} of the updates were lost, and with "
+        f"it {lost}, but up to {refused} were refused after five tries."
+    )
 
 
 sweep = Sweep(
@@ -92,7 +70,12 @@ sweep = Sweep(
         "rate": "Updates of the one counter per second, arriving at random.",
         "load_s": "Simulated time for which updates arrive. A longer load gives more exact shares.",
     },
-    conclude=conclude,
+    show=["lost", "conflicts", "refused"],
+    titles={"lost": "updates lost", "conflicts": "412 replies per update", "refused": "refused after five tries"},
+    shares=["lost", "refused"],
+    expected=[Model("formula", "lost", predicted)],
+    lead=lead,
+    plots=[{"x": "think_s", "y": metric, "by": "write"} for metric in ("lost", "conflicts")],
 )
 
 if __name__ == "__main__":

@@ -6,29 +6,22 @@ for two seconds.
 
 from __future__ import annotations
 
-from math import isnan, nan
 from statistics import mean
 from typing import TYPE_CHECKING, Any
 
 from bench.faults.spec import Crash
 from bench.history.history import OK
 from bench.network import Constant, Network
-from bench.results.answer import shown
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.panels import pairs
+from bench.sweep import Findings, Part, Sweep
 from bench.trial import Result, ServiceTimes, Trial
 from bench.trial.presets import commits, open_loop
-from bench.units import listed, nanoseconds
+from bench.units import nanoseconds
 
 if TYPE_CHECKING:
-    import pandas as pd
-
     from bench.trial.record import RunRecord
 
 WAYS = {"2PC": None, "outbox 10 ms": 0.01, "outbox 100 ms": 0.1}
 """The poll interval of each."""
-PARTS = {"calm": (), "outage": ()}
 LOAD_S, DOWN_AT_S, DOWN_S, LATE_S = 4.0, 1.0, 2.0, 0.5
 
 
@@ -62,49 +55,18 @@ def measure(result: Result, record: RunRecord) -> dict[str, float]:
     }
 
 
-def _by_way(values: pd.Series, unit: str) -> str:
-    """The worst outbox and two-phase commit, of those that were tried."""
-    outbox = values.drop("2PC", errors="ignore")
-    found = {"an outbox": outbox.min() if unit == "share" else outbox.max(), "two-phase commit": values.get("2PC", nan)}
-    return listed([f"{shown(value, unit)} with {way}" for way, value in found.items() if not isnan(value)])
-
-
-def conclude(result: SweepResult) -> Conclusion:
-    """The cost of each way, and what is left of it in the outage."""
-    df = result.complete("answer_s")
-    if not len(df):
-        return Conclusion(answer="No trial was complete.")
-    calm, outage = (df[df["part"] == part] for part in PARTS)
-    found, panels = [], []
-    if len(outage):
-        shares = _by_way(outage.groupby("way")["accepted"].mean(), "share")
-        found.append(f"While the second service was down, the share of accepted orders was {shares}.")
-        panels.append(pairs(outage, "way", {"": "accepted"}, scale=100.0, title="Orders in the outage",
-                            x_label="orders accepted while the second service is down [%]"))  # fmt: skip
-    if len(calm):
-        found.append(f"An order was answered after {_by_way(calm.groupby('way')['answer_s'].median(), 's')}.")
-        panels.append(pairs(calm, "way", {"answered": "answer_s", "visible downstream": "visible_s"}, scale=1e3,
-                            title="Latency of an order", x_label="mean time from the request [ms]"))  # fmt: skip
-    columns = {
-        "answered after": statistic("answer_s", "s"),
-        "visible downstream after": statistic("visible_s", "s"),
-        "accepted in the outage": statistic("accepted", "share", "mean"),
-    }
-    each = df.assign(answer_s=calm["answer_s"], visible_s=calm["visible_s"], accepted=outage["accepted"])
-    return Conclusion(
-        answer=f"{found[0]} Choose an outbox if the second service only has to learn of the order, and two-phase "
-        "commit if it may refuse.",
-        table=compared(each.assign(design=each["way"]), ["design", "rate", "delay_s", "runtime"], columns),
-        panels=panels,
+def lead(found: Findings) -> str:
+    """What is left of each way in the outage."""
+    outbox = min(found.every("accepted", part="outage", way=[way for way in WAYS if way != "2PC"]))
+    return (
+        f"While the second service was down, an outbox accepted {outbox} of the orders, and two-phase commit "
+        f"{found.of('accepted', part='outage', way='2PC')}."
     )
 
 
 sweep = Sweep(
     name="outbox-or-commit",
     question="An order must reach a second service: an outbox, or two-phase commit?",
-    grid={"part": list(PARTS), "way": list(WAYS), "rate": [100.0], "delay_s": [0.001]},
-    parts=PARTS,
-    named=("way",),
     trial=trial,
     measure=measure,
     seeds=5,
@@ -116,7 +78,21 @@ sweep = Sweep(
         "rate": "Orders per second, arriving at random.",
         "delay_s": "One-way delay of a message. Two-phase commit waits for more of them before it answers.",
     },
-    conclude=conclude,
+    grid={"part": ["calm", "outage"], "way": list(WAYS), "rate": [100.0], "delay_s": [0.001]},
+    parts={
+        "outage": Part("While the second service is down", ["accepted"]),
+        "calm": Part("Without faults", ["answer_s", "visible_s"]),
+    },
+    named=("part", "way"),
+    titles={"answer_s": "answered after", "visible_s": "visible downstream after", "accepted": "orders accepted"},
+    shares=["accepted"],
+    maximised=["accepted"],
+    lead=lead,
+    plots=[
+        {"kind": "bar", "x": "way", "y": "accepted", "where": {"part": "outage"}},
+        {"kind": "bar", "x": "way", "y": ["answer_s", "visible_s"], "where": {"part": "calm"}},
+    ],
+    stated=["Choose an outbox if the second service only has to learn of the order, and 2PC if it may refuse."],
 )
 
 if __name__ == "__main__":

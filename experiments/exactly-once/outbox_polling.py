@@ -6,26 +6,18 @@ full batch, and the events that the query ``id > last`` skips.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from bench.durations import FromFile
 from bench.network import Constant, Network
-from bench.results.answer import shown
-from bench.results.grid import spaced
-from bench.sweep import Conclusion, Panel, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.panels import lines
+from bench.sweep import Findings, Part, Sweep
 from bench.theory.outbox import skipped_share
 from bench.trial import Result, ServiceTimes, Trial
 from bench.units import nanoseconds
 from bench.workload.spec import Workload
 
 if TYPE_CHECKING:
-    import pandas as pd
-
     from bench.trial.record import RunRecord
-
-PARTS = {"lag": ("batch",), "cap": ("batch",), "skips": ("reads",)}
 
 
 def trial(
@@ -69,77 +61,21 @@ def measure(result: Result, record: RunRecord) -> dict[str, float]:
     return found
 
 
-def _lag(rows: pd.DataFrame) -> str:
-    each = rows.groupby("poll_s")["lag_s"].median()
-    if len(each) == 1:
-        return f"Polling every {spaced(each.index[0])} gave a mean lag of {shown(each.iloc[0], 's')}."
+def lead(found: Findings) -> str:
+    """The range of the lag, and what each query skips."""
+    lags = found.every("lag_s", part="lag", batch=500)
+    cursor, others = (max(found.every("skipped", reads=each)) for each in ("cursor", ["watermark", "pending"]))
     return (
-        f"Choose the poll interval by the lag that you accept: its mean was {shown(each.iloc[0], 's')} with the "
-        f"shortest interval and {shown(each.iloc[-1], 's')} with the longest."
+        f"The mean lag follows the poll interval, from {min(lags)} to {max(lags)}, and a cursor skips up to {cursor} "
+        f"of the events, where the other queries skip {others}."
     )
-
-
-def _skips(rows: pd.DataFrame) -> str:
-    most = rows.groupby(["reads", "poll_s"])["skipped"].mean().groupby("reads").max()
-    told = [f"by {way} skipped up to {shown(share, 'share')} of the events" for way, share in most[most > 0].items()]
-    if len(whole := list(most.index[most == 0])):
-        told.append(f"by {' or '.join(whole)} skipped {'none' if told else 'no event'}")
-    return f"Reading {', and reading '.join(told)}."
-
-
-def _cap(rows: pd.DataFrame) -> str:
-    worst = rows.loc[rows["lag_s"].idxmax()]
-    return (
-        f"A relay that sleeps {worst.poll_s:g} s after each batch of {worst.batch:g} publishes "
-        f"{worst.publish_rate:.0f} of {worst.rate:g} events per second."
-    )
-
-
-def _panels(lag: pd.DataFrame, cap: pd.DataFrame, skips: pd.DataFrame) -> list[Panel]:
-    plots: list[tuple[pd.DataFrame, str, str, str, dict[str, Any]]] = [
-        (lag, "lag_s", "From an order to its effect", "mean lag of an event [ms]", {"scale": 1e3, "log_y": True}),
-        (skips, "skipped", "Events that are never published", "events skipped [%]", {"scale": 100.0, "mean": True}),
-        (lag, "statement_rate", "The relay's load on the database", "SQL statements per second", {"log_y": True}),
-        (cap, "publish_rate", "A relay that sleeps after a full batch", "events published per second", {}),
-    ]
-    return [
-        lines(rows, "poll_s", metric, by="reads" if rows is skips else "batch", title=title, y_label=label,
-              log_x=True, x_label="poll interval [s]", **more)
-        for rows, metric, title, label, more in plots
-        if len(rows)
-    ]  # fmt: skip
-
-
-def conclude(result: SweepResult) -> Conclusion:
-    """What each poll interval costs, in each part."""
-    df = result.complete("lag_s")
-    if not len(df):
-        return Conclusion(answer="No trial was complete.")
-    lag, cap, skips = (df[df["part"] == part] for part in PARTS)
-    large, small = lag[lag["batch"] == lag["batch"].max()], cap[cap["batch"] == cap["batch"].min()]
-    told = [say(rows) for say, rows in ((_lag, large), (_skips, skips), (_cap, cap)) if len(rows)]
-    metrics = {}
-    if len(lag):
-        metrics[f"mean lag, batch of {large['batch'].max():g}"] = large["lag_s"], "s"
-        metrics["statements per second"] = large["statement_rate"], ""
-    if len(cap):
-        metrics[f"mean lag, sleeping after each batch of {small['batch'].min():g}"] = small["lag_s"], "s"
-    if len(skips):
-        way = skips.groupby("reads")["skipped"].mean().idxmax()
-        metrics[f"events skipped by {way}"] = skips[skips["reads"] == way]["skipped"], "share"
-    table = compared(
-        df.assign(poll_interval_s=df["poll_s"], **{name: values for name, (values, _) in metrics.items()}),
-        ["poll_interval_s", "rate", "transaction_s", "duration_s", "runtime"],
-        {name: statistic(name, unit, "mean") for name, (_, unit) in metrics.items()},
-    )
-    return Conclusion(answer=" ".join(told[:2]), table=table, details=told[2:], panels=_panels(lag, cap, skips))
 
 
 sweep = Sweep(
     name="outbox-polling",
     question="How often should the relay of an outbox poll, for how many rows, and by which query?",
     grid={
-        "part": list(PARTS),
+        "part": ["lag", "cap", "skips"],
         "poll_s": [0.01, 0.03, 0.1, 0.3, 1.0],
         "batch": [10, 500],
         "reads": ["cursor", "watermark", "pending"],
@@ -147,7 +83,6 @@ sweep = Sweep(
         "transaction_s": [0.01],
         "duration_s": [20.0],
     },
-    parts=PARTS,
     named=("reads",),
     trial=trial,
     measure=measure,
@@ -168,7 +103,26 @@ sweep = Sweep(
         "duration_s": "Simulated time for which orders arrive. Trials of the cursor run five times as long, as skips "
         "are rare.",
     },
-    conclude=conclude,
+    parts={
+        "lag": Part("With batches of 500", ["lag_s", "statement_rate"], ["batch"], {"batch": 500}),
+        "cap": Part("A relay that sleeps after each batch of 10", ["lag_s", "publish_rate"], ["batch"], {"batch": 10}),
+        "skips": Part("The query id > last", ["skipped", "predicted"], ["reads"], {"reads": "cursor"}),
+    },
+    titles={
+        "lag_s": "mean lag",
+        "statement_rate": "statements per second",
+        "publish_rate": "events published per second",
+        "skipped": "events skipped",
+        "predicted": "formula",
+    },
+    shares=["skipped", "predicted"],
+    maximised=["publish_rate"],
+    lead=lead,
+    plots=[
+        {"x": "poll_s", "y": ["lag_s", "statement_rate"], "by": "batch", "where": {"part": "lag"}},
+        {"x": "poll_s", "y": "skipped", "by": "reads", "where": {"part": "skips"}},
+        {"x": "poll_s", "y": "publish_rate", "by": "batch", "where": {"part": "cap"}},
+    ],
 )
 
 if __name__ == "__main__":

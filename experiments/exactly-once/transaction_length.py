@@ -17,8 +17,7 @@ from bench.errors import UsageError
 from bench.history import OK
 from bench.history.readers.columns import operations_of
 from bench.network import Constant, Network
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.panels import lines
+from bench.sweep import Model, Sweep
 from bench.trial import Result, Trial
 from bench.units import nanoseconds
 from bench.workload.spec import Call, Workload
@@ -85,21 +84,6 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     }
 
 
-def conclude(result: SweepResult) -> Conclusion:
-    """The throughput beside the formula."""
-    df = result.complete("records_per_second")
-    df = df.assign(
-        model=[row.records / cycle_s(row.records, row.delay_s) for row in df.itertuples()],
-        delay=[f"{1000 * each:g} ms one way" for each in df["delay_s"]],
-    )
-    return Conclusion(
-        answer=f"The producer's limit is {IN_FLIGHT} batches of {BATCH} records per replicated request.",
-        panels=[lines(df, "records", "records_per_second", by="delay", model="model", log_x=True,
-                      title="Throughput of the producer", x_label="records per transaction",
-                      y_label="committed records per second")],
-    )  # fmt: skip
-
-
 sweep = Sweep(
     name="transaction-length",
     question="How many records should a Kafka transaction have?",
@@ -121,7 +105,9 @@ sweep = Sweep(
         "delay other producers' records for a read_committed consumer.",
         "delay_s": "One-way delay of a message, from 0.5 to 20 ms. A replicated request takes four such delays.",
     },
-    conclude=conclude,
+    expected=[Model("formula", "records_per_second", lambda records, delay_s: records / cycle_s(records, delay_s))],
+    plots=[{"x": "records", "y": "records_per_second", "by": "delay_s", "x_label": "records per transaction"}],
+    stated=[f"The producer's limit is {IN_FLIGHT} batches of {BATCH} records per replicated request."],
 )
 
 if __name__ == "__main__":

@@ -6,13 +6,8 @@ reliable channel is the control, on which the same search finds a solution.
 
 from __future__ import annotations
 
-import pandas as pd
-
 from bench.errors import UsageError
-from bench.results.answer import Metric
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import Column, compared
-from bench.sweep.panels import tables
+from bench.sweep import Findings, Sweep
 from protocols.delivery.generals import census
 
 MOST = 4
@@ -32,38 +27,14 @@ def count(messages: int, channel: str, seed: int) -> dict[str, float]:
     return {"pairs": sum(found), **found._asdict()}
 
 
-def _exact(metric: str) -> Column:
-    """A count with all its digits."""
-
-    def cell(rows: pd.DataFrame) -> Metric:
-        value = float(rows[metric].iloc[0])
-        return Metric(text=f"{value:,.0f}", value=value, source="computed")
-
-    return cell
-
-
-def conclude(result: SweepResult) -> Conclusion:
+def lead(found: Findings) -> str:
     """The solutions on each channel."""
-    df = result.complete("solutions")
-    if not len(df):
-        return Conclusion(answer="No cell was computed.")
-    told = [
-        f"On a {channel} channel, the search finds a pair of rules that solves the problem."
-        if rows["solutions"].any()
-        else f"On a {channel} channel, no pair of rules solves the problem with any number of messages tried "
-        f"(at most {rows['messages'].max()})."
-        for channel, rows in df.groupby("channel", sort=False)
-    ]
-    columns = {
-        "pairs of rules": _exact("pairs"),
-        "one may attack alone": _exact("alone"),
-        "solutions": _exact("solutions"),
-    }
-    table = compared(df.sort_values("channel", kind="stable"), ["channel", "messages"], columns)
-    solutions = {"pairs of rules that solve the problem": lambda rows: rows["solutions"].iloc[0]}
-    panel = tables(df, "channel", "messages", solutions, title="Solutions by channel and number of messages",
-                   x_label="messages before the generals decide", more_is_better=True)  # fmt: skip
-    return Conclusion(answer=" ".join(told), table=table, panels=[panel])
+    lossy, reliable = (found.trials(channel=each) for each in ("lossy", "reliable"))
+    found.require(not lossy["solutions"].any() and reliable["solutions"].any())
+    return (
+        f"On a lossy channel, no pair of rules solves the problem with up to {lossy['messages'].max()} messages, "
+        "although the same search finds a solution on a reliable one."
+    )
 
 
 sweep = Sweep(
@@ -80,7 +51,11 @@ sweep = Sweep(
         "channel": "A lossy channel may lose any message. A reliable one loses none, and is the control on which a "
         "solution exists.",
     },
-    conclude=conclude,
+    show=["pairs", "alone", "solutions"],
+    titles={"pairs": "pairs of rules", "alone": "one may attack alone"},
+    maximised=["solutions"],
+    lead=lead,
+    plots=[{"kind": "heat", "x": "messages", "by": "channel", "y": "solutions"}],
 )
 
 if __name__ == "__main__":

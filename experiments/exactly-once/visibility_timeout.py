@@ -10,11 +10,10 @@ from __future__ import annotations
 from bench.durations import Drawn, FromFile
 from bench.faults.spec import Crash
 from bench.network import Constant, Network
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.panels import lines
+from bench.sweep import Model, Sweep
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
-from bench.units import listed, nanoseconds
+from bench.units import nanoseconds
 from bench.workload.spec import Workload
 
 JOBS, RUNNING = 1000, 30
@@ -61,20 +60,9 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     }
 
 
-def conclude(result: SweepResult) -> Conclusion:
-    """What the choice assumes, and the jobs that ran twice beside the formula."""
-    lengths, panels = [], []
-    for job_s, jobs in result.complete().groupby("job_s"):
-        drawn = Drawn(job_s, "job")
-        lengths.append(drawn.label + " on average" * (drawn.measured is None))
-        model = (jobs["worker"] == "silent") * jobs["visibility_s"].map(drawn.beyond)
-        panels.append(
-            lines(jobs.assign(model=model), "visibility_s", "duplicated", by="worker", model="model", scale=100.0,
-                  mean=True, title=f"Jobs of {drawn.label} that ran more than once", x_label="visibility timeout [s]",
-                  y_label="jobs that run more than once [%]")
-        )  # fmt: skip
-    answer = f"This assumes jobs of {listed(lengths)} that start as soon as they are received."
-    return Conclusion(answer=answer, panels=panels)
+def predicted(visibility_s: float, worker: str, job_s: float | str) -> float:
+    """A silent worker's job runs again if it outlasts the timeout."""
+    return Drawn(job_s, "job").beyond(visibility_s) if worker == "silent" else 0.0
 
 
 sweep = Sweep(
@@ -98,7 +86,9 @@ sweep = Sweep(
         "per timeout.",
         "job_s": "Mean length of a job. The lengths are exponentially distributed, unless they come from a file.",
     },
-    conclude=conclude,
+    expected=[Model("formula", "duplicated", predicted)],
+    plots=[{"x": "visibility_s", "y": "duplicated", "by": "worker"}],
+    biases=["Jobs start as soon as they are received."],
 )
 
 if __name__ == "__main__":

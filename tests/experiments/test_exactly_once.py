@@ -6,7 +6,7 @@ from math import exp
 
 import pytest
 
-from tests.experiments.small import concluded, leader, run, script
+from tests.experiments.small import concluded, findings, leader, run, script
 
 pytestmark = pytest.mark.long
 
@@ -15,7 +15,7 @@ def test_charged_twice() -> None:
     name = "exactly-once/charged_twice"
     result = run(name, "pattern=fire and forget,retried SET,ledger", "tries=2", "outage_s=260")
     found = concluded(name, result)
-    assert leader(found) == {"pattern": "ledger"} and "a window of at least 571 s" in found.answer
+    assert leader(found) == {"pattern": "ledger"}
     assert not result.complete().query("window_s == 600")["duplicated"].any()
     capped, uncapped, lossy = result.complete().query("window_s == 300")["duplicated"]
     assert (capped, uncapped) == (0, 1), "only a capped backoff holds"
@@ -39,18 +39,14 @@ def test_visibility_timeout() -> None:
 
 def test_lost_updates() -> None:
     name = "exactly-once/lost_updates"
-    assert (
-        "With If-Match, none of the updates were lost" in concluded(name, run(name, "think_s=1", "load_s=200")).answer
-    )
+    found = findings(name, "think_s=1", "load_s=200")
+    assert found.of("lost", write="If-Match").value == 0
+    assert found.of("lost", write="unconditional").value == pytest.approx(0.5, abs=0.1)
 
 
 def test_two_generals() -> None:
     name = "exactly-once/two_generals"
-    found = concluded(name, run(name))
-    assert "On a lossy channel, no pair of rules" in found.answer
-    assert found.table is not None
-    solutions = {row.setting: row.metrics[-1].value for row in found.table.rows}
-    assert (solutions["lossy, 4"], solutions["reliable, 4"]) == (0, 1)
+    assert [each.value for each in findings(name).every("solutions", messages=4)] == [0, 1]
 
 
 def test_transaction_length() -> None:

@@ -20,6 +20,7 @@ from ...results.table import GAP, Table
 from ...results.terminal import terminal_width, wrapped_text
 from ...stats.contest import DECIDED, UNDECIDED, Form
 from ...summary import Group, Measure, Summary, summarize
+from ...summary.parts import makes_a_choice
 from ...summary.sweeps import measures_of
 from ...units import listed, plural
 from ..benchmark import conditions, disturbance
@@ -251,7 +252,7 @@ def opening(result: SweepResult, answer: str, table: Comparison | None, ruling: 
             own = answered(Conclusion(answer=""), result)
             lines, ruling = own.answer.splitlines() if result.rows else ["No trial has finished."], own.ruling
         parts = part_sections(result, "\n".join(lines)) if table is None else None
-        only_parts = parts is not None and not summary.choice_first
+        only_parts = parts is not None and not makes_a_choice(result)
         raced = _race(result, ruling.form if ruling else summary.form, decidable=_decidable(ruling))
         doubts = [*doubts, *_unmeasured(result, summary)]
         if ruling is not None:

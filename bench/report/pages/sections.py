@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from ...results.result import SweepResult
 from ...results.table import Table
 from ...summary import summarize
-from ...summary.parts import parts_of
+from ...summary.parts import makes_a_choice, parts_of
 from ..benchmark.brief import brief_table
 from ..sentences.conclusions import first_sentence
 from ..sentences.phrases import capitalized
@@ -35,7 +35,7 @@ def part_sections(result: SweepResult, answer: str) -> Callable[[int], list[Sect
         return None
     first = first_sentence(parts[0][1])
     others = [first_sentence(own) if first in answer else "" for _, own in parts[1:]]
-    several = len(parts) > 1 or summarize(result).choice_first
+    several = len(parts) > 1 or makes_a_choice(result)
     headings = [part.question or capitalized(part.name) * several for part, _ in parts]
     summaries = [summarize(own) for _, own in parts]
     return lambda width: [

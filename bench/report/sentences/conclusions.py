@@ -22,7 +22,7 @@ from ...stats.order import Order, order_effect
 from ...stats.significance import any_differ
 from ...summary import summarize
 from ...summary.metrics import stored_measure
-from ...summary.parts import parts_of
+from ...summary.parts import makes_a_choice, parts_of
 from ...units import plural
 from .phrases import noun_of, what_it_did
 from .recommendation import recommendation
@@ -109,7 +109,7 @@ def answered(found: Conclusion, result: SweepResult) -> Conclusion:
     if not result.rows:
         return replace(found, answer="No trial finished.")
     summary = summarize(result)
-    if not summary.choice_first and (parts := parts_of(result)):
+    if (parts := parts_of(result)) and not makes_a_choice(result):
         return replace(found, answer=first_sentence(parts[0][1]))
     return replace(found, answer=recommendation(summary), ruling=summary.stored(len(result.rows)))
 
