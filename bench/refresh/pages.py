@@ -52,7 +52,8 @@ class Includes:
     def folded(self, name: str, shows: str | None = None, columns: Columns = ()) -> str:
         """The same with the plot first, and its command always folded. Without ``shows``, only the table stays open."""
         answer, conditions = self._paragraphs(name)
-        table, _, source = self.table(name, columns).partition("\n\n")
+        source = self._ending(name)
+        table = self.table(name, columns).removesuffix(f"\n\n{source}")
         if shows is None:
             shown, hidden = [table], [*answer, *conditions, source]
         else:
@@ -124,8 +125,14 @@ class Includes:
         return self._read(name, "details.md")
 
     def table(self, name: str, columns: Columns = (), rows: Sequence[str] = ()) -> str:
-        """The table of its conclusion, or some columns and rows of it. The first column is always shown."""
-        lines = self._rows(name).splitlines()
+        """The tables of its conclusion, or some columns and rows of the first one that has these columns.
+
+        The first column is always shown.
+        """
+        if (text := self._rows(name)).count("\n\n") and not (columns or rows):
+            return f"{text}\n\n{self._ending(name)}"
+        tables = [each for each in text.split("\n\n") if each.startswith("|")]
+        lines = next((each for each in tables if all(column in each for column in columns)), tables[0]).splitlines()
         head, _, *body = ([text.strip() for text in re.split(r"(?<!\\)\|", line)[1:-1]] for line in lines)
         body = [[text.replace("\\|", "|") for text in row] for row in body]
         head = [text.replace("\\|", "|") for text in head]
@@ -215,7 +222,9 @@ class Includes:
         return f"![{shows}]({self._link(self._folder(name) / 'plot-1.png')})"
 
     def _rows(self, name: str) -> str:
-        return self._read(name, "table.md").partition("\n\n")[0]
+        from ..sweep.published import tables_in
+
+        return tables_in(self._read(name, "table.md"))
 
     def _basis(self, name: str) -> str:
         from ..sweep.published import basis_of
@@ -234,8 +243,11 @@ class Includes:
         return re.sub(r" --publish.*", "", json.loads(self._read(name, "provenance.json"))["command"])
 
     def _table(self, name: str, head: Sequence[str], body: Sequence[Sequence[str]]) -> str:
+        return "\n".join([*map(markdown_row, [head, ["---"] * len(head), *body]), "", self._ending(name)])
+
+    def _ending(self, name: str) -> str:
         source = f"From [`{self._command(name)}`]({self._link(self._folder(name))}), made with {self._release(name)}."
-        return "\n".join([*map(markdown_row, [head, ["---"] * len(head), *body]), "", self._basis(name), "", source])
+        return f"{self._basis(name)}\n\n{source}"
 
     def _folder(self, name: str) -> Path:
         folders = [path.parent for path in sorted(self.results.glob("*/[!.]*/provenance.json"))]

@@ -202,8 +202,14 @@ def basis_of(folder: Path) -> str:
 def write_basis(folder: Path) -> None:
     """Put those sentences below the result's own table, once its other files are written."""
     if (table := folder / "table.md").is_file():
-        rows = table.read_text(encoding="utf-8").partition("\n\n")[0].rstrip()
-        write_file(table, f"{rows}\n\n{basis_of(folder)}\n")
+        write_file(table, f"{tables_in(table.read_text(encoding='utf-8'))}\n\n{basis_of(folder)}\n")
+
+
+def tables_in(text: str) -> str:
+    """The tables of a ``table.md`` with the headings of their parts, and without what stands below the last one."""
+    paragraphs = text.rstrip().split("\n\n")
+    last = max(at for at, each in enumerate(paragraphs) if each.startswith("|"))
+    return "\n\n".join(paragraphs[: last + 1])
 
 
 def row_of(result: Result) -> dict[str, str]:

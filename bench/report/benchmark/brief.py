@@ -21,6 +21,7 @@ from ..sentences.cell_names import nodes_down
 from ..sentences.numbers import estimate_text, value_text
 from ..tables import model
 from .table import (
+    HANDFUL,
     axis_columns,
     expected_columns,
     harmless_cell,
@@ -95,7 +96,9 @@ def brief_table(summary: Summary, chosen: Collection[Group] = (), width: int = W
     def laid_out(taken: Collection[_Field], across: str) -> Table:
         return _table(summary, [each for each in fields if each in taken], chosen, across)
 
-    across = next((axis for axis in _second_axes(groups) if laid_out(needed, axis).fits(width)), "")
+    across = next(
+        (axis for axis in (*_second_axes(groups), *_settings_across(summary)) if laid_out(needed, axis).fits(width)), ""
+    )
     for each in others:
         if sum(field.metric is not None for field in needed) >= MOST_METRICS:
             break
@@ -269,6 +272,17 @@ def _second_axes(groups: Sequence[Group]) -> list[str]:
     # An axis that changes only together with another would leave most of the table empty.
     crossed = [axis for axis in axes if len(_rows(groups, axis)) < len(groups)]
     return sorted(crossed, key=lambda axis: len(split_by([axis], groups)))
+
+
+def _settings_across(summary: Summary) -> list[str]:
+    """A long table of a script that chooses nothing may also have a setting across, if its grid is complete."""
+    groups = summary.groups
+    if not summary.own_table or summary.choice_first or len(groups) <= HANDFUL or len(groups[0].point) < 2:
+        return []
+    sizes = {axis: len(split_by([axis], groups)) for axis in reversed([*groups[0].point])}
+    return sorted(
+        (axis for axis in sizes if len(_rows(groups, axis)) * sizes[axis] == len(groups)), key=sizes.__getitem__
+    )
 
 
 def _rows(groups: Sequence[Group], across: str) -> list[list[Group]]:

@@ -8,9 +8,10 @@ from pathlib import Path
 import pytest
 
 from bench.errors import UsageError
+from bench.refresh.pages import Includes
 from bench.report.pages.first_screen import Opening, opening
 from bench.report.render import kept_in, render
-from bench.sweep import Conclusion, Findings, Model, Options, Part, Sweep, SweepResult
+from bench.sweep import Conclusion, Findings, Model, Options, Part, Sweep, SweepResult, execute
 from bench.sweep.concluding import conclusion_of
 
 
@@ -89,6 +90,16 @@ def test_a_goal_of_the_command_line_comes_before_the_sentence_of_the_script(tmp_
     result = SWEEP.run(Options(out=tmp_path, jobs=1, want="links <= 100"))
     found, _ = conclusion_of(SWEEP, result)
     assert "a trip takes" in found.details[0] and "a trip takes" not in found.answer
+
+
+def test_a_published_result_has_the_table_of_each_part(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    (script := tmp_path / "mesh.py").write_text("sweep = None")
+    assert execute(SWEEP, Options(jobs=1, publish=""), "mesh.py", script) == 0
+    pages = Includes(tmp_path, tmp_path / "README.md")
+    assert all(row in pages.table("mesh") for row in ("| 9 | 36 | 40.5 |", "| 20 ms | 40.0 ms |"))
+    only = pages.table("mesh", ["round trip"])
+    assert "| 20 ms | 40.0 ms |" in only and "| 36 |" not in only
 
 
 def test_a_sentence_that_fails_keeps_the_trials(tmp_path: Path) -> None:
