@@ -260,7 +260,7 @@ def _live(page: Shown, result: SweepResult, row: Row) -> None:
 
 def _by_screen(wide: str, narrow: str) -> str:
     """Two forms of a diagram, of which the page shows the one that suits the screen."""
-    return f'<div class="off-phone">{themed(wide)}</div><div class="on-phone">{themed(narrow)}</div>'
+    return f'<div><div class="off-phone">{themed(wide)}</div><div class="on-phone">{themed(narrow)}</div></div>'
 
 
 def _message_table(drawn: Sequence[Message]) -> Table:
