@@ -14,7 +14,8 @@ LOSS, BACK_TO_NORMAL = "throughput_loss", "back_to_normal_s"
 UNTIL_FAULT_END, CATCH_UP, CATCH_UP_CENSORED = "outage_until_fault_end", "catch_up_s", "catch_up_censored"
 FELL_BEHIND = "fell_behind_ops_s"
 MOVED, STALENESS = "moved_share", "bounded-staleness.staleness_s_max"
-BUSIEST, ABORTED, MEAN_IN_DOUBT = "busiest_node_share", "aborted_share", "mean_in_doubt_s"
+BUSIEST, ABORTED = "busiest_node_share", "aborted_share"
+IN_DOUBT, MEAN_IN_DOUBT = "in_doubt_s", "mean_in_doubt_s"
 PHASES = {
     "before": "before the first scheduled fault",
     "during": "while a scheduled fault was in force",
@@ -209,7 +210,7 @@ _HARM = (
     Metric(
         "convergence.after_s", "time to converge", SECONDS,
         "In the simulator: the time from the last operation, with every fault undone, until all servers are equal.",
-        aliases=("convergence",),
+        aliases=("convergence",), runtime="sim",
     ),
 )  # fmt: skip
 
@@ -304,28 +305,33 @@ _OPTIONAL = (
         aliases=("aborted",),
     ),
     Metric(
-        MEAN_IN_DOUBT, "mean time in doubt", SECONDS,
-        "Commit protocols: the mean time from a participant's yes vote to its decision, over the load's transactions. "
-        "It is missing if a participant never decided.",
+        IN_DOUBT, "time in doubt", SECONDS,
+        "Commit protocols: the longest time from a participant's yes vote to its decision, or to the end of the run, "
+        "over the load's transactions. A participant that crashed meanwhile is left out.",
     ),
+    Metric(MEAN_IN_DOUBT, "mean time in doubt", SECONDS, "Commit protocols: the mean of those times."),
     Metric(
         "busiest_cpu_per_operation_s", "CPU per operation, busiest server", SECONDS,
         "Live: the busiest server's CPU time during the load, per acknowledged request.",
+        runtime="ray",
     ),
     Metric(
         "total_cpu_per_operation_s", "CPU per operation, all servers", SECONDS,
         "Live: the CPU time of all servers during the load, per acknowledged request.",
+        runtime="ray",
     ),
-    Metric("busiest_cpu_share", "busiest server's share of CPU", SHARE, "Live: the ratio of these two."),
+    Metric("busiest_cpu_share", "busiest server's share of CPU", SHARE, "Live: the ratio of these two.", runtime="ray"),
     Metric(
         "held_up_s", "held up", SECONDS,
         "Live: the longest delay that the machines caused. That is a request or a timer that was late, a garbage "
         "collection, or the time by which a sync exceeded its disk's median. Nodes that a fault slowed are left out.",
+        runtime="ray",
     ),
-    Metric("held_up_p99_s", "held up, p99", SECONDS, "Live: the largest 99th percentile among those causes."),
+    Metric("held_up_p99_s", "held up, p99", SECONDS, "Live: the largest p99 among those causes.", runtime="ray"),
     Metric(
         "held_up_p50_s", "held up, p50", SECONDS,
         "Live: the largest median among those causes, or the share of the p50 that CPU steal or a quota took.",
+        runtime="ray",
     ),
 )  # fmt: skip
 
@@ -368,7 +374,7 @@ SECTIONS = {
     "Elections": _ELECTIONS,
     "Failure detectors": _DETECTION,
     "Harm": _HARM,
-    "Commits, locks and deliveries": CHECKED,
+    "Locks and deliveries": CHECKED,
     "Costs": _COSTS,
     "Only where they were measured": _OPTIONAL,
     "Your own program": _PROGRAMS,

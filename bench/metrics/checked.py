@@ -4,13 +4,8 @@ from __future__ import annotations
 
 from .declaration import NUMBER, SECONDS, SHARE, Metric
 
+LOCK_WAIT = "mutual-exclusion.waited_s"
 CHECKED = (
-    Metric(
-        "atomic-commitment.blocking_max_s", "time in doubt", SECONDS,
-        "The longest time from a participant's yes vote to its decision. One that never decided counts until the end "
-        "of the run.",
-        aliases=("in_doubt",),
-    ),
     Metric(
         "mutual-exclusion.orphaned_s", "wait for a dead holder's lock", SECONDS,
         "The mean time from the death of a holder to the next grant of its lock. It is missing if no grant followed.",
@@ -21,7 +16,7 @@ CHECKED = (
         "The longest of those times.", aliases=("dead_holder_wait_max",),
     ),
     Metric(
-        "mutual-exclusion.waited_s", "wait for the lock", SECONDS,
+        LOCK_WAIT, "wait for the lock", SECONDS,
         "The mean time from a client's first request for a lock to its grant.", aliases=("lock_wait",),
     ),
     Metric(

@@ -2,20 +2,29 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from statistics import fmean
 
 from ..history.emitted import Emitted
 from ..units import seconds
-from .catalog import ABORTED, MEAN_IN_DOUBT
+from .catalog import ABORTED, IN_DOUBT, MEAN_IN_DOUBT
 
 
-def commit_metrics(events: Iterable[Emitted], start: int, end: int) -> dict[str, float]:
-    """The mean time in doubt and the share of aborts, of the transactions whose first event is between two ns."""
+def commit_metrics(
+    events: Iterable[Emitted], crashes: Sequence[tuple[int, str]], start: int, end: int, run_end: int
+) -> dict[str, float]:
+    """The times in doubt and the share of aborts, of the transactions whose first event is between two ns.
+
+    Args:
+        events: of all nodes, in the order of their times.
+        crashes: the time and the server of each.
+        start, end: of the load after its warm-up.
+        run_end: until when a participant that never decides counts as in doubt.
+    """
     first_seen: dict[str, int] = {}
-    in_doubt_since: dict[tuple[str, str], int] = {}
+    voted: dict[tuple[str, str], int] = {}
+    decided: dict[tuple[str, str], int] = {}
     committed: dict[str, bool] = {}
-    waits = []
     for event in events:
         if event.name not in ("Voted", "Decided") or (name := event.fields.get("transaction")) is None:
             continue
@@ -23,10 +32,14 @@ def commit_metrics(events: Iterable[Emitted], start: int, end: int) -> dict[str,
             continue
         if event.name == "Decided":
             committed.setdefault(name, event.fields["commit"])
-            if (since := in_doubt_since.pop((event.node, name), None)) is not None:
-                waits.append(seconds(event.at - since))
+            decided.setdefault((event.node, name), event.at)
         elif event.fields["yes"]:
-            in_doubt_since.setdefault((event.node, name), event.at)
+            voted.setdefault((event.node, name), event.at)
+    waits = []
+    for (node, name), since in voted.items():
+        until = max(since, decided.get((node, name), run_end))
+        # A participant that is down waits for its own restart, whatever the protocol.
+        if not any(server == node and since <= at <= until for at, server in crashes):
+            waits.append(seconds(until - since))
     found = {ABORTED: 1 - fmean(committed.values())} if committed else {}
-    # A participant that never learned the outcome has no time, and a mean without it would be too low.
-    return found | ({MEAN_IN_DOUBT: fmean(waits)} if waits and not in_doubt_since else {})
+    return found | ({IN_DOUBT: max(waits), MEAN_IN_DOUBT: fmean(waits)} if waits else {})

@@ -25,6 +25,7 @@ class Metric:
         aliases: further names that ``--want``, ``--show`` and ``bench plot`` accept, besides the name without its unit.
         event: it counts what should not happen, so a bound on it must hold in every trial and not just in the median.
         censored_by: the column that says whether it is only a lower bound.
+        runtime: the only one that measures it; empty if both do.
     """
 
     name: str
@@ -35,6 +36,7 @@ class Metric:
     aliases: tuple[str, ...] = ()
     event: bool = False
     censored_by: str = ""
+    runtime: Literal["sim", "ray", ""] = ""
 
 
 @dataclass(frozen=True)

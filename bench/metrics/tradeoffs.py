@@ -57,7 +57,9 @@ def measure(trial: Trial, record: RunRecord, family: Family, requests: Requests)
             found["streaming_s"] = seconds(max(times) - max(changes, default=min(times)))
     if "paths" in marked:
         found |= _fast_path(marks)
-    found |= commit_metrics(record.emitted, start, end)
+    if record.emitted:
+        crashes = [(since, server) for since, _, server in _downtimes(record, record.run_end)]
+        found |= commit_metrics(record.emitted, crashes, start, end, record.run_end)
     found |= catch_up(trial, record, end)
     found |= cpu_times(record.costs)
     return {name: float(value) for name, value in found.items()}

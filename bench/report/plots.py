@@ -26,6 +26,8 @@ LINE = 72
 """Characters of a legend that fit into the width."""
 SHOWN = 150
 """Simulated trials drawn as dots a group; bands and medians always use all."""
+
+
 @dataclass(frozen=True)
 class Series:
     """One colour of a figure: for each tick of the x axis, values of simulated and of live trials.

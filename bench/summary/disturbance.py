@@ -58,13 +58,25 @@ def disturbances_of(trials: Sequence[Result], metric: Measure) -> list[Delay | N
         largest = max(delays(trial), key=lambda delay: delay.of(column), default=None)
         # An open loop that was sustained has its offered rate, whatever delayed it.
         exposed = metric.name != THROUGHPUT or trial.spec.workload.closed
-        found.append(largest if exposed and largest and largest.of(column) > limit_s else None)
+        if largest is None or largest.of(column) <= limit_s:
+            largest = _stalling(trial, usual_s) if metric.name == THROUGHPUT else None
+        found.append(largest if exposed else None)
     return found
+
+
+def _stalling(trial: Result, usual_s: float) -> Delay | None:
+    """The rare delays that cost a notable share of the throughput, which follows the mean latency and not the median.
+
+    A delay that one in a hundred meets adds a hundredth of its length to that mean.
+    """
+    tail_s = max(LEAST_S[TAIL], 100 * SHARE * usual_s / TIMES[TAIL])
+    long = (each for each in delays(trial) if each.tail_s > tail_s or each.longest_s > SHARE * trial.duration_s)
+    return max(long, key=lambda each: each.of(LONGEST), default=None)
 
 
 def delay_s(delay: Delay, metric: Measure) -> float:
     """The length of a delay that concerns this metric: its median, its 99th percentile or the longest."""
-    return delay.of(_AT_RISK[metric.built_in][0])
+    return delay.of(TAIL if metric.built_in == THROUGHPUT else _AT_RISK[metric.built_in][0])
 
 
 def _limit_s(column: str, usual_s: float) -> float:

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 
 from ..checkers import harm as harms
 from ..metrics.catalog import LATENCIES, LONGEST_OUTAGE, LOSS, OUTAGE, STALENESS, THROUGHPUT, UNSERVED
+from ..metrics.checked import LOCK_WAIT
 from ..metrics.longest_outage import had_fault
 from ..stats.decision import Frequency
 from ..trial.capacity import CAPACITY
@@ -17,13 +18,13 @@ from .focus import MESSAGES, STREAMS, is_by_kind
 from .metrics import Measure, measure
 from .outcomes import IN_THE_MEDIAN, OVERLOAD, UNPROVEN, UNRECOVERED, VIOLATION, frequencies, has
 from .service import STOPPED, service_of, stopped_trials
-from .trends import Change, Trend, in_order, is_ordered, trends_of
+from .trends import Change, Trend, in_order, trends_of
 
 MOST_CHANGES = 2
 """So many changes are stated for an axis, and one more if the user asked for that many metrics."""
 OUTAGES = (LONGEST_OUTAGE, OUTAGE, "write_outage_s", "read_outage_s")
 DURING = (LOSS, f"during_{THROUGHPUT}", "during_p50_s", "during_p99_s")
-SPEED = (THROUGHPUT, *LATENCIES, *DURING)
+SPEED = (THROUGHPUT, *LATENCIES, *DURING, LOCK_WAIT)
 SHOWN_BY = {OVERLOAD: "p99_s", UNRECOVERED: OUTAGE}
 """The metrics that show the bad outcomes which are no metrics themselves."""
 
@@ -40,7 +41,7 @@ class Effects:
         trends: of each axis, among the cells that served. Those that show a change in a more important metric come
             first.
         measures: the metrics of the trends, the most important one first.
-        asked: those of them that the user asked to see.
+        asked: those of them that the user asked to see, and ``focus``: those that the sweep is about.
     """
 
     groups: Sequence[Group] = ()
@@ -50,6 +51,7 @@ class Effects:
     trends: Sequence[Trend] = ()
     measures: Sequence[Measure] = ()
     asked: Collection[Measure] = ()
+    focus: Collection[Measure] = ()
 
     @property
     def service_differs(self) -> bool:
@@ -60,10 +62,32 @@ class Effects:
         """Whether a bad outcome counts against some cell, and is not just one of a few trials."""
         return any(has(outcome, each) for each in self.outcomes[outcome].values())
 
+    @property
+    def about(self) -> list[Measure]:
+        """The metrics of the focus that are no speed."""
+        return [each for each in self.focus if each.built_in not in SPEED]
+
     def main_changes(self, trend: Trend) -> list[Change]:
-        """The few changes that an answer states, of different kinds. Without any that is shown, a notable one."""
+        """The few changes with which an answer begins.
+
+        One that is not shown stands alone. It comes first if it is a large change in what the sweep is about, and
+        otherwise only where nothing but the messages is shown to change.
+        """
+        unproven = [each for each in trend.changes if not each.shown]
+        large = [each for each in unproven if each.notable and each.measure in self.about[:1]]
+        if large and not any(each.measure.harm or each.measure in self.asked for each in trend.shown):
+            return large
+        shown = self.shown_changes(trend)
+        if shown and (shown[0].measure.built_in != MESSAGES or shown[0].measure in self.asked):
+            return shown
+        focused = [each for each in unproven if each.measure in self.about]
+        return focused[:1] or shown or [each for each in unproven if each.notable][:1]
+
+    def shown_changes(self, trend: Trend) -> list[Change]:
+        """The first few changes that the trials show, of different kinds."""
         kinds: dict[str, Change] = {}
-        changes = trend.shown or [each for each in trend.changes if each.notable][:1]
+        first = (*self.asked, *self.about)
+        changes = sorted(trend.shown, key=lambda each: not (each.measure.harm or each.measure in first))
         # More messages are a cost of their own only if nothing else shows it.
         others = [each for each in changes if each.measure.built_in != MESSAGES or each.measure in self.asked]
         for each in others or changes:
@@ -77,7 +101,8 @@ class Effects:
         if self.service_differs:
             names.insert(0, LOSS if all(group.estimate(measure(LOSS)) for group in self.service) else LONGEST_OUTAGE)
         changed = (each.measure for trend in self.trends for each in self.main_changes(trend))
-        return [*dict.fromkeys([*map(measure, names), *changed])]
+        shown = (each.measure for trend in self.trends for each in self.shown_changes(trend))
+        return [*dict.fromkeys([*map(measure, names), *changed, *shown])]
 
 
 def kind_of(metric: Measure) -> str:
@@ -124,8 +149,8 @@ def effects_of(
     proven = {(group, cause.name): winner for winner, group, cause in defeats if winner and isinstance(cause, Measure)}
     trends = trends_of(serving or list(seen), ordered, proven)
     conditions = conditions_of(groups)
-    trends.sort(key=lambda each: (each.place(ordered), each.axis in conditions, not is_ordered(each.axis, each.line)))
-    return Effects(list(seen), service, outcomes, unavoidable, trends, ordered, asked)
+    trends.sort(key=lambda each: (each.place(ordered), each.axis in conditions, -each.size))
+    return Effects(list(seen), service, outcomes, unavoidable, trends, ordered, asked, focus)
 
 
 def by_importance(

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
+from itertools import accumulate
 from typing import NamedTuple
 
 from protocols.family import Family
-from protocols.risks import CRASH, FAILOVER, SEVERAL_CRASHES, Happened
+from protocols.risks import CRASH, FAILOVER, LOST_DISK, POWER_LOSS, SEVERAL_CRASHES, Happened
 
 from ..checkers.harm import done
 from ..checkers.table import LINEARIZABLE
@@ -21,9 +22,9 @@ from ..trial import Result, Trial, claims
 from .cells import Group
 
 STALE = "stale_reads"
-MODELS, CRASHES = "consistency", "failures survived"
+MODELS, CRASHES, REGION = "consistency", "failures survived", "survives losing a region"
 WEAKER = (lattice.WEAKER, levels.WEAKER)
-EVENTS = ("", "a failover", "a crash", "several crashes", "a fault")
+EVENTS = ("", "a failover", "a crash", "several crashes", "a power loss", "a lost disk", "a clock fault")
 """What has to happen before a harm is allowed, from nothing to anything. Each includes those before it."""
 
 
@@ -43,12 +44,14 @@ class _Promises:
         allows: the measured harms that it allows.
         excludes: the measured harms that it is known not to allow.
         crashes: how many servers may crash; None if that is not declared.
+        region: whether it survives the loss of any one region; None if it has no regions, or that is unknown.
     """
 
     models: tuple[str, ...]
     allows: dict[str, _Allowed]
     excludes: frozenset[str]
     crashes: int | None = None
+    region: bool | None = None
 
     def described(self) -> dict[str, str]:
         """Each promise as a table has it, by the heading of its column."""
@@ -62,6 +65,7 @@ class _Promises:
                 found[f"allows {axis_title(name)}"] = "no" if never else f"after {event}" if event else "yes"
         weaker = {each for table in WEAKER for model in self.models for each in table.get(model, ()) if each != model}
         found[MODELS] = ", ".join(each.rpartition(":")[2] for each in self.models if each not in weaker) or "none"
+        found |= {} if self.region is None else {REGION: "yes" if self.region else "no"}
         return found if self.crashes is None else found | {CRASHES: str(self.crashes)}
 
     def allows_sooner(self, other: _Promises) -> dict[str, str]:
@@ -125,12 +129,25 @@ def tolerated(group: Group) -> int | None:
     return None if found is None else found.crashes
 
 
+def survives_a_region(group: Group) -> bool | None:
+    """Whether it serves on after the loss of any one region; None if it has no regions, or that is unknown."""
+    found = _promises(group)
+    return None if found is None else found.region
+
+
+def needs_a_region(group: Group, rival: Group) -> bool:
+    """Whether the loss of one region can stop a setting, and cannot stop its rival."""
+    return survives_a_region(group) is False and survives_a_region(rival) is True
+
+
 def stronger_than(leader: Group, rivals: Sequence[Group]) -> Group | None:
-    """The first rival of the same protocol with more consistency or durability, or else with more tolerated crashes."""
+    """The first rival of the same protocol with more consistency or durability, or else that survives more."""
     rivals = [each for each in rivals if each.trials[0].protocol == leader.trials[0].protocol]
     if (safer := next((each for each in rivals if _weaker(leader, [each])), None)) is not None:
         return safer
-    own = tolerated(leader)
+    if (spread := next((each for each in rivals if needs_a_region(leader, each)), None)) is not None:
+        return spread
+    own, rivals = tolerated(leader), [each for each in rivals if not needs_a_region(each, leader)]
     return None if own is None else next((each for each in rivals if (tolerated(each) or 0) > own), None)
 
 
@@ -143,7 +160,7 @@ def differing_promises(groups: Sequence[Group]) -> dict[str, list[str]]:
         for heading, text in texts.items():
             seen.setdefault((heading, group.trials[0].protocol), set()).add(text)
     headings = [*dict.fromkeys(heading for (heading, _), texts in seen.items() if len(texts) > 1)]
-    if {*headings} - {MODELS, CRASHES}:  # a harm says more plainly what a weaker model allows
+    if {*headings} - {MODELS, CRASHES, REGION}:  # a harm says more plainly what a weaker model allows
         headings = [each for each in headings if each != MODELS]
     return {heading: [texts.get(heading, "-") for texts in described] for heading in headings}
 
@@ -172,19 +189,20 @@ def _promises_of(trial: Trial, measured: frozenset[str]) -> _Promises | None:
         family = subject_of(trial.protocol).family
         promised, reads = claims.promised(trial, family), claims.reads(trial, family)
         by_event = [claims.allowed(trial, family, happened) for happened in _situations(family)]
-        crashes = claims.tolerated_crashes(trial, family)
+        crashes, region = claims.tolerated_crashes(trial, family), claims.survives_a_region(trial, family)
     except UsageError:  # a stored run may have a protocol or a parameter that is not installed
         return None
     models = tuple(dict.fromkeys(part for each in promised for part in _parts(each)))
     if lattice.LINEARIZABLE in models:
-        return _Promises(models, {}, measured, crashes)
-    allows = {name: _first_allowed(name, by_event) for name in by_event[-1] if name in measured}
+        return _Promises(models, {}, measured, crashes, region)
+    # A harm without a reason is not allowed.
+    allows = {name: _first_allowed(name, by_event) for name, why in by_event[-1].items() if why and name in measured}
     excludes = measured - allows.keys() if family.allows is not None else frozenset()
     # Overlapping quorums reach every acknowledged write, even if timestamps may order concurrent ones wrongly.
     if family.reads is not None and reads == "current":
         allows.pop(STALE, None)
         excludes |= {STALE}
-    return _Promises(models, allows, excludes, crashes)
+    return _Promises(models, allows, excludes, crashes, region)
 
 
 def _first_allowed(harm: str, by_event: Sequence[Mapping[str, str]]) -> _Allowed:
@@ -195,7 +213,8 @@ def _first_allowed(harm: str, by_event: Sequence[Mapping[str, str]]) -> _Allowed
 def _situations(family: Family) -> list[Happened | None]:
     """One for each of :data:`EVENTS`. A crash may lead to whatever the protocol marks as risky."""
     crash = (FAILOVER, CRASH, *family.risky_marks)
-    return [(), (FAILOVER,), crash, (*crash, SEVERAL_CRASHES), None]
+    worse = accumulate([(SEVERAL_CRASHES,), (POWER_LOSS,), (LOST_DISK,)], initial=crash)
+    return [(), (FAILOVER,), *worse, None]
 
 
 def _parts(model: str) -> list[str]:

@@ -15,18 +15,21 @@ from ..metrics.longest_outage import had_fault
 from ..results.decision import Ruling
 from ..results.result import SweepResult
 from ..stats.contest import DECIDED, EQUAL, UNDECIDED, Form
+from ..stats.decision import is_above
 from ..subject import subject_of
 from ..trial import Result
 from ..trial.capacity import CAPACITY
 from ..workload.loads import kind_of
 from .cells import Group, conditions_of, groups_of, leading, settings_of, split_by
 from .choice import Decision, decide
+from .contests import adds_to
 from .effects import OUTAGES, SPEED, Effects, effects_of
 from .focus import descriptive_metrics, focus_of, with_medians
 from .goals import Goal, goal_of
 from .judging import Outcome
 from .metrics import Measure, columns_named, measure, script_measure
 from .outcomes import IN_THE_MEDIAN, outcomes_of
+from .service import RECOVERS, service_of
 
 PARTIAL_OUTAGES = ("write_outage_s", "read_outage_s", LONGEST_OUTAGE)
 HIDDEN = 3.0
@@ -95,6 +98,15 @@ class Summary:
         return [each for each in self.decisions if not self.has_goal and each.stronger]
 
     @cached_property
+    def contests(self) -> list[Decision]:
+        """The decisions that the answer states. Unless the user asked for a choice, few add to the effects."""
+        if self.choice_first:
+            return list(self.decisions)
+        if len({each.winner is None for each in self.decisions}) > 1:  # a choice for some conditions is no advice
+            return []
+        return [each for each in self.decisions if len(each.groups) > 1 and adds_to(self.effects, each)]
+
+    @cached_property
     def columns(self) -> tuple[Measure, ...]:
         """The metrics of the full table: ``measures``, and others that describe the cells and decide nothing."""
         if self.of_settings:  # the worst of several conditions describes little that nobody asked for
@@ -113,16 +125,30 @@ class Summary:
     def relevant(self) -> list[Measure]:
         """The columns for the first screen. If the workload has a purpose of its own, its speed is not among them."""
         named = {*(each.name for each in (*self.asked, *self.focus, *self.ranking)), *self.goal.columns.values()}
+        if self.script_metric:  # a script has said what it is about, and only what users lost is added
+            return [each for each in self.columns if each.name in named - self._standard or _is_loss(each)]
         own_purpose = _workload_metrics([each for group in self.groups for each in group.trials])
         left_out = (*SPEED, *OUTAGES) if own_purpose else ("write_outage_s", "read_outage_s")
         return [each for each in self.columns if each.name in named or each.built_in not in left_out]
+
+    @property
+    def unmeasured(self) -> list[Measure]:
+        """The metrics that were asked for, and that no trial measured."""
+        return [each for each in self.asked if not any(group.estimate(each) for group in self.groups)]
+
+    @property
+    def _standard(self) -> set[str]:
+        """The metrics that only break the ties of a script's own."""
+        declared = {*self.script_metric, *(each.name for each in self.asked), *self.goal.columns.values()}
+        return {each.name for each in self.ranking} - declared
 
     @cached_property
     def effects(self) -> Effects:
         """What the axes change. Settings have no effects of their own, because each stands for several cells."""
         if self.of_settings:
             return Effects()
-        return effects_of(self.leading, [*self.ranking, *self.relevant], self.asked, self.focus, self.decisions)
+        ranked = [] if self.script_metric else self.ranking
+        return effects_of(self.leading, [*ranked, *self.relevant], self.asked, self.focus, self.decisions)
 
     @property
     def headline(self) -> list[Measure]:
@@ -130,8 +156,14 @@ class Summary:
         wanted = [each for each in self.measures if each.name in self.goal.columns.values()]
         merits = [metric for each in self.decisions for metric in each.merits[-1:]]
         chosen, changed = [*merits[:1], *wanted], self.effects.metrics
-        ordered = [*chosen, *changed] if self.choice_first else [*changed, *self.asked, *self.focus[:1], *chosen]
+        about = [] if self.asked else [each for each in self.focus[:1] if self._leads(each)]
+        ordered = [*chosen, *changed] if self.choice_first else [*about, *changed, *self.asked, *self.focus, *chosen]
         return list({each.name: each for each in (*ordered, *self.ranking[:1])}.values())
+
+    def _leads(self, metric: Measure) -> bool:
+        """Whether a metric of the focus comes before all others: it is no speed, and differs between the cells."""
+        values = [found.value for group in self.leading if (found := group.estimate(metric))]
+        return metric.built_in not in SPEED and bool(values) and is_above(max(values), min(values))
 
     @cached_property
     def leading(self) -> list[Group]:
@@ -272,6 +304,10 @@ def measures_of(groups: Sequence[Group], more: Sequence[str] = ()) -> tuple[Meas
     return tuple(script_measure(name, trials) for name in dict.fromkeys(names))
 
 
+def _is_loss(metric: Measure) -> bool:
+    return metric.harm or metric.built_in in IN_THE_MEDIAN
+
+
 def _separates_cells(groups: Sequence[Group], column: str) -> bool:
     """Return whether the median trial has this bad outcome in some cells but not in others."""
     if not any(each.metrics.get(column) for group in groups for each in group.trials):
@@ -290,7 +326,13 @@ def _workload_metrics(trials: Sequence[Result]) -> list[str]:
 
 
 def _loses_throughput(group: Group) -> bool:
-    """Return whether throughput fell during the faults in most trials. In a closed loop, the fall must exceed noise."""
+    """Return whether throughput fell during the faults in most trials. In a closed loop, the fall must exceed noise.
+
+    If the service recovered under a fault that lasts to the end, the loss is only the outage over the rest of the load.
+    """
+    faults = [(fault, trial.spec.duration) for trial in group.counted for fault in trial.faults]
+    if all(fault.end is None or fault.end >= end for fault, end in faults) and service_of(group) == RECOVERS:
+        return False
 
     def loses(trial: Result) -> bool:
         phases = trial.fault_phases

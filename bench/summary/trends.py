@@ -21,6 +21,10 @@ from .metrics import Estimate, Measure
 
 LARGE = 2.0
 """Medians that differ by this factor are mentioned even if the trials do not show the change."""
+SLIGHT = 1.2
+"""A change by less than this factor yields to a larger one, even of a less important metric."""
+MOST_INNER = 6
+"""So many lines between the ends of the other axes are tested: those whose medians differ most."""
 LEVELS = ("ANY", "LOCAL_ONE", "ONE", "TWO", "LOCAL_QUORUM", "QUORUM", "EACH_QUORUM", "THREE", "ALL")
 """Consistency levels are names, but have an order."""
 EFFECTS = Standard(repeated=False)
@@ -62,6 +66,11 @@ class Change:
         return self.values[1] / self.values[0] if self.values[0] else math.inf
 
     @property
+    def size(self) -> float:
+        """The larger value over the smaller one."""
+        return _ratio(self.values)
+
+    @property
     def reversed(self) -> Change:
         """The same in the other direction."""
         return replace(self, before=self.after, after=self.before, values=self.values[::-1])
@@ -73,9 +82,9 @@ class Trend:
 
     Attributes:
         axis: its name.
-        line: the cells along it. The other axes all have their lowest values, or all their highest.
+        line: the cells along it, at those values of the other axes at which its effect is largest.
         changes: in the order of the metrics' importance.
-        elsewhere: the trend at the opposite end of the other axes, if there are any.
+        elsewhere: the trend at the values of the other axes at which its first change is most unlike this one.
     """
 
     axis: str
@@ -85,12 +94,22 @@ class Trend:
 
     @property
     def shown(self) -> list[Change]:
-        """The changes that the trials show."""
-        return [each for each in self.changes if each.shown]
+        """The changes that the trials show, the slight ones last."""
+        return sorted((each for each in self.changes if each.shown), key=lambda each: each.size < SLIGHT)
 
-    def place(self, measures: Sequence[Measure]) -> int:
-        """Where the first of these metrics stands in which it shows a change; behind them all if there is none."""
-        return min((measures.index(each.measure) for each in self.shown), default=len(measures))
+    def place(self, measures: Sequence[Measure]) -> tuple[bool, int]:
+        """Whether its first change is slight, and where its metric stands among these; last if none is shown."""
+        return next(((each.size < SLIGHT, measures.index(each.measure)) for each in self.shown), (True, len(measures)))
+
+    @property
+    def size(self) -> float:
+        """That of its first change. It is 1 if none is shown, or if it leads to what was not measured to its end."""
+        return self.shown[0].size if self.shown and math.isfinite(max(self.shown[0].values)) else 1.0
+
+
+def _ratio(values: Sequence[float]) -> float:
+    low, high = min(map(abs, values), default=0.0), max(map(abs, values), default=0.0)
+    return 1.0 if low == high else high / low if low else math.inf
 
 
 def trends_of(groups: Sequence[Group], measures: Sequence[Measure], proven: Proven) -> list[Trend]:
@@ -99,21 +118,48 @@ def trends_of(groups: Sequence[Group], measures: Sequence[Measure], proven: Prov
     ``measures`` has the most important metric first.
     """
     groups = in_order(groups)
-    ends = {axis: lines for axis in groups[0].point if (lines := _outer_lines(axis, groups))}
-    standard = EFFECTS.among(sum(map(len, ends.values())))
+    lines = {axis: found for axis in groups[0].point if (found := _longest_lines(axis, groups))}
+    of_an_axis = EFFECTS.among(len(lines))
     trends = []
-    for axis, lines in ends.items():
-        found = [_trend(axis, line, measures, standard, proven) for line in lines]
-        first, *other = sorted(found, key=lambda each: each.place(measures))
-        trends.append(replace(first, elsewhere=other[0]) if other else first)
+    for axis, own in lines.items():
+        outer, inner = own[:1] + own[1:][-1:], own[1:-1]
+        # The inner lines share half of the level, so that many of them do not hide what holds for all.
+        standard = of_an_axis.among(1 + bool(inner))
+        found = [_trend(axis, line, measures, standard.among(len(outer)), proven) for line in outer]
+        widest = sorted(inner, key=lambda line: -_widest(line, measures))[:MOST_INNER]
+        found += [_trend(axis, line, measures, standard.among(len(inner)), proven) for line in widest]
+        first, *others = _largest_first(found, measures)
+        trends.append(replace(first, elsewhere=min(others, key=lambda each: _likeness(first, each), default=None)))
     return trends
 
 
-def _outer_lines(axis: str, groups: Sequence[Group]) -> list[list[Group]]:
+def _largest_first(trends: Sequence[Trend], measures: Sequence[Measure]) -> list[Trend]:
+    """Of those whose effect is about as large as the largest, the first one leads, so that chance does not choose."""
+    place = min(each.place(measures) for each in trends)
+    largest = max(each.size for each in trends if each.place(measures) == place)
+    return sorted(trends, key=lambda each: (each.place(measures), each.size * SLIGHT < largest))
+
+
+def _longest_lines(axis: str, groups: Sequence[Group]) -> list[list[Group]]:
     lines = lines_along(axis, groups)
     longest = max(2, *map(len, lines))
-    whole = [line for line in lines if len(line) == longest]
-    return whole[:1] + whole[1:][-1:]
+    return [line for line in lines if len(line) == longest]
+
+
+def _widest(line: Sequence[Group], measures: Sequence[Measure]) -> float:
+    """The largest factor by which the medians of any metric differ along a line."""
+    medians = ([found.value for group in line if (found := group.estimate(each))] for each in measures)
+    return max(map(_ratio, medians), default=1.0)
+
+
+def _likeness(trend: Trend, other: Trend) -> float:
+    """The logarithm of the other's change in the trend's first metric; negative if it is shown to be reversed."""
+    for first in trend.shown[:1]:
+        for there in (each for each in other.changes if each.measure == first.measure):
+            swapped = there.before.point[trend.axis] == first.after.point[trend.axis]
+            reverses = (there.rises != first.rises) != swapped
+            return -math.log(there.size) * there.shown if reverses else math.log(there.size)
+    return 0.0
 
 
 def _trend(axis: str, line: Sequence[Group], measures: Sequence[Measure], standard: Standard, proven: Proven) -> Trend:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterable, Mapping
 from typing import Any
 
@@ -13,6 +14,7 @@ from ..checkers.verdict import Verdict, inapplicable
 from ..faults.nemesis import generate
 from ..faults.spec import ClockJump, LoseDisk
 from ..faults.targets import aims_at_a_role
+from ..network.placement import regions_of
 from ..workload.loads import kind_of
 from ..workload.loads import promised as models_of
 from . import Trial
@@ -127,6 +129,20 @@ def quorum(trial: Trial, family: Family) -> int:
 def tolerated_crashes(trial: Trial, family: Family) -> int | None:
     """See :attr:`protocols.family.Family.tolerated_crashes`."""
     return None if family.tolerated_crashes is None else family.tolerated_crashes(*_configs(trial, family), trial.nodes)
+
+
+def survives_a_region(trial: Trial, family: Family) -> bool | None:
+    """Whether every request is served after the loss of any one region. None without regions, or if it is unknown."""
+    servers = Counter(regions_of(trial.network, trial.nodes))
+    if len(servers) < 2:
+        return False if servers else None
+    if (crashes := tolerated_crashes(trial, family)) is None:
+        return None
+    if max(servers.values()) <= crashes:
+        return True
+    # Where each key has only some servers, its replicas may be spread so that no region has many of them.
+    spread = family.replicas_of is not None or family.partitioned(_configs(trial, family)[0], trial.nodes)
+    return None if spread else False
 
 
 def replicas_of(trial: Trial, family: Family, keys: Iterable[int]) -> list[tuple[str, ...]]:

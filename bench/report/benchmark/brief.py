@@ -6,7 +6,7 @@ import math
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
 
-from ...metrics.catalog import LONGEST_OUTAGE, LOSS, MOVED, OUTAGE
+from ...metrics.catalog import LATENCIES, LONGEST_OUTAGE, LOSS, MOVED, OUTAGE, UNSERVED
 from ...results.grid import PART, UNUSED
 from ...results.table import WIDEST, Cell, Column, Table
 from ...stats.decision import EQUAL
@@ -15,6 +15,7 @@ from ...summary.cells import conditions_of, point_text, split_by
 from ...summary.effects import DURING, SPEED, kind_of
 from ...summary.promises import differing_promises
 from ...summary.service import PARTLY, SERVES, STOPPED, service_of, stopped_trials
+from ...summary.trends import follows_the_load
 from ...trial.capacity import CAPACITY
 from ..sentences.capacity import limit_text
 from ..sentences.cell_names import nodes_down
@@ -29,13 +30,16 @@ from .table import (
     legend_of,
     metric_cell,
     shares_note,
+    short_legend_of,
     shown_rows,
     verdict_cell,
 )
 
 WIDTH = 100
 MOST_METRICS = 4
-"""Metrics that nobody asked for fill the table up to this number."""
+"""The metrics of the answer fill the table up to this number."""
+FEW_METRICS = 2
+"""Those that the answer does not name fill a table of several rows only up to this number."""
 LEADS = "•"
 SERVICE, VERDICT = "service", "verdict"
 SOUND = ("valid", "computed", "safety not checked")
@@ -79,16 +83,17 @@ class _Field:
 def brief_table(summary: Summary, chosen: Collection[Group] = (), width: int = WIDTH) -> Table:
     """The table of a summary, in which the ``chosen`` cells are marked."""
     groups, fields = summary.groups, _of_the_script(_fields(summary), summary)
-    if not summary.choice_first:  # a mark would recommend what only won a tie-break
-        tied = {each.winner for each in summary.decisions if not each.stands_out and not each.stronger}
-        chosen = [group for group in chosen if group not in tied]
+    if not summary.choice_first:  # a mark would recommend what only won a tie-break, or a contest that is none
+        leaders = {each.winner for each in summary.contests if each.stands_out}
+        chosen = [group for group in chosen if group in leaders]
     asked = {*(each.name for each in summary.asked), *summary.goal.columns.values(), CAPACITY}
     needed = [each for each in fields if (each.metric.name in asked if each.metric else not each.equal or each.alarms)]
     others = _by_interest([each for each in fields if each.metric and each not in needed], summary)
+    needed += [each for each in others if each.metric and each.metric.harm]
     focused = [each for each in fields if each.metric in summary.focus and each not in needed]
-    needed += [each for each in focused if each in others] or focused[: not any(each.metric for each in needed)]
+    needed += [each for each in focused if each in others and not _repeats(each, focused)]
     if not any(each.metric or each.heading == SERVICE for each in needed):  # at least one result has a column
-        needed += [*others, *_ranked(fields, summary), *fields][:1]
+        needed += [*focused, *others, *_ranked(fields, summary), *fields][:1]
     # Both sides of a trade-off matter more than a second axis that goes across.
     sides = [each for each in summary.effects.metrics[:2] if each.built_in not in SPEED]
     needed += [each for each in others if each.metric in sides and each not in needed]
@@ -100,8 +105,11 @@ def brief_table(summary: Summary, chosen: Collection[Group] = (), width: int = W
         (axis for axis in (*_second_axes(groups), *_settings_across(summary)) if laid_out(needed, axis).fits(width)), ""
     )
     for each in others:
-        if sum(field.metric is not None for field in needed) >= MOST_METRICS:
+        metrics = sum(field.metric is not None for field in needed)
+        if metrics >= MOST_METRICS:
             break
+        if metrics >= FEW_METRICS and len(groups) > 1 and each.metric not in summary.headline:
+            continue
         if each not in needed and laid_out([*needed, each], across).fits(width):
             needed.append(each)
     # Where room is short, a verdict gets no column only to count the disturbed trials.
@@ -113,16 +121,30 @@ def brief_table(summary: Summary, chosen: Collection[Group] = (), width: int = W
         cells = list(map(_bare, cells))
     equal = [each for each in fields if (each.equal or _nearly_equal(each) or each in spared) and each not in needed]
     stated = [each for each in equal if not (each.metric and summary.effects.service)]
+    stated = [each for each in stated if not (each.metric and _repeats_the_load(each.metric, groups))]
+    cells += map(_bare, _cells_of_metrics(stated))
     said = [
         _in_every_row(stated),
         SERVICE_NOTE * any(each.heading == SERVICE for each in needed),
-        legend_of(groups, [*cells, *map(_bare, _cells_of_metrics(stated))]),
+        legend_of(groups, cells),
         shares_note([each.metric for each in needed if each.metric]),
         table.note,
     ]
-    note = " ".join(filter(None, said))
-    hidden = len(summary.columns) > sum(each.metric is not None for each in (*needed, *equal))
-    return replace(table, note=note, legend=f"{note}{' --full-table has more columns.' * hidden}".strip())
+    # A terminal has the legends only of the marks, and says what the brackets mean beside the conditions.
+    short = [_in_every_row(_essential(stated, needed)), short_legend_of(groups, cells), table.note]
+    return replace(table, note=" ".join(filter(None, said)), legend=" ".join(filter(None, short)))
+
+
+def _repeats_the_load(metric: Measure, groups: Sequence[Group]) -> bool:
+    return metric.built_in != UNSERVED and follows_the_load(metric, groups)
+
+
+def _essential(equal: Sequence[_Field], shown: Sequence[_Field]) -> list[_Field]:
+    """What a terminal states of the things that are equal in all rows. One latency gives the scale."""
+    speeds = [each for each in equal if each.metric and each.metric.built_in in SPEED]
+    has_scale = any(each.metric and each.metric.built_in in LATENCIES for each in shown)
+    scale = sorted(speeds, key=lambda each: each.heading != "p99")[: not has_scale]
+    return [each for each in equal if each not in speeds or each in scale]
 
 
 def _of_the_script(fields: list[_Field], summary: Summary) -> list[_Field]:
@@ -149,7 +171,9 @@ def _bare(cell: Cell) -> Cell:
 def _fields(summary: Summary) -> list[_Field]:
     """In the order of their columns."""
     groups, measures = summary.groups, summary.measures
-    relevant = dict.fromkeys([*summary.focus, *summary.relevant])
+    # A metric that no trial measured has a sentence with the reason instead of a column.
+    relevant = dict.fromkeys([*summary.focus, *summary.asked, *summary.relevant])
+    relevant = dict.fromkeys(each for each in relevant if each not in summary.unmeasured) or relevant
     trials = [each for group in groups for each in group.trials]
 
     def field(heading: str, cell: Callable[[Group], Cell]) -> _Field:
@@ -255,10 +279,10 @@ def _in_every_row(fields: Sequence[_Field]) -> str:
             continue
         if cell.text == "0" and any(other.below for other in each.cells.values()):
             continue  # a median of 0 does not mean that no trial had any
-        text = f"{each.heading} {_common_text(each)}".replace("harm none", "no harm")
+        text = f"{each.heading} {_common_text(each)}".replace("harm none", "no harm").replace("verdict valid", "valid")
         text = f"no {each.heading.partition(' per ')[0]}" if cell.text == "0" and not each.of_setting else text
         kinds.setdefault(kind_of(each.metric) if each.metric else each.heading, text)
-    return f"The same in every row: {', '.join(kinds.values())}." if kinds else ""
+    return f"In every row: {', '.join(kinds.values())}." if kinds else ""
 
 
 # --- layout ---------------------------------------------------------------------------------------------------------

@@ -6,18 +6,19 @@ from collections import Counter
 from collections.abc import Sequence
 from typing import Any
 
+from ...checkers import harm as harms
+from ...metrics.catalog import LATENCIES, METRICS
 from ...metrics.sustained import lacked_clients, overloaded
 from ...metrics.terms import KEPT_CONNECTING, versions_differ
 from ...results.grid import describe
 from ...results.hosts import DRIVER, hosts_of
 from ...results.result import SweepResult
 from ...subject import subject_of
-from ...summary import Group, Measure
+from ...summary import Group, Measure, Summary
 from ...summary.cells import groups_of
 from ...summary.metrics import stalled
 from ...trial import Result, Trial
 from ...units import listed, plural
-from ...workload.spec import Workload
 from ..sentences import live, lost_hosts, sharing, single_trial
 from ..sentences.differences import differences
 from ..sentences.schedule import fault_notes, remarks
@@ -32,6 +33,7 @@ from ..sentences.setup import (
 from ..sentences.skipped import skipped_text
 from ..tables import model
 from . import disturbance
+from .untyped import offered, untyped_line
 
 NAMED_HOSTS = NAMED_PROTOCOLS = 6
 
@@ -56,6 +58,7 @@ def _cut_nothing(trial: Result) -> bool:
 def cautions(result: SweepResult, groups: Sequence[Group], measures: Sequence[Measure] = ()) -> list[str]:
     """The :func:`doubts`, and the disturbances that a race repaired."""
     said = doubts(result, groups, measures)
+    said += [each for each in _stalls(groups) if each not in said]
     if repeated := sum(row.attempt for row in result.judged.rows):
         said.append(f"The race repeated {plural(repeated, 'disturbed trial')}, and only the repeats count.")
     return said
@@ -81,11 +84,8 @@ def doubts(result: SweepResult, groups: Sequence[Group], measures: Sequence[Meas
         behind = "requests found no free client" if lacked_clients(each) else "the backlog kept growing"
         reason = (each.error or each.void_reason or behind).partition("\n")[0].rstrip(".")
         kinds.setdefault(kind, []).append(f"{group.name}, {reason}")
-    if stalls := sum(stalled(each) for group in groups for each in group.counted):
-        said.append(
-            f"In {plural(stalls, 'trial')}, some or all clients had an outage. A closed loop sends nothing while it "
-            "waits, so the latencies omit the outage and meet a bound only if it does. Give --rate for an open loop."
-        )
+    if not measures or any(each.built_in in LATENCIES for each in measures):
+        said += _stalls(groups)
     counted = [each for group in groups for each in group.counted]
     if kept := sum(each.connecting.kept for each in counted):
         said.append(f"In {plural(kept, 'trial')}, {KEPT_CONNECTING}.")
@@ -94,6 +94,14 @@ def doubts(result: SweepResult, groups: Sequence[Group], measures: Sequence[Meas
     said += [*remarks(counted), *fault_notes(counted)]
     said += versions_differ(row.result for row in result.rows)
     return said + [f"{kind}: {plural(len(cases), 'trial')}. For {cases[0]}." for kind, cases in kinds.items()]
+
+
+def _stalls(groups: Sequence[Group]) -> list[str]:
+    stalls = sum(stalled(each) for group in groups for each in group.counted)
+    return [
+        f"In {plural(stalls, 'trial')}, some or all clients had an outage. A closed loop sends nothing while it "
+        "waits, so the latencies omit the outage and meet a bound only if it does. Give --rate for an open loop."
+    ] * bool(stalls)
 
 
 def facts(result: SweepResult, groups: Sequence[Group]) -> list[str]:
@@ -113,6 +121,40 @@ def facts(result: SweepResult, groups: Sequence[Group]) -> list[str]:
     said += differences(trials, labels)
     said += differing_loads(trials) if result.description.command else []  # a script explains its own cells
     return [*said, *result.description.stated, *skipped_text(result.description.skipped)]
+
+
+def brief_facts(result: SweepResult, groups: Sequence[Group]) -> list[str]:
+    """The :func:`facts` that a terminal shows: what the user did not type, and what makes the cells unlike."""
+    said = [untyped_line(result, groups)]
+    if live.live(result.rows):
+        said.append(f"Live trials {_where(result, briefly=True)}")
+    said += _server_links(groups)
+    shown = [(group, each.spec) for group in groups for each in group.trials[:2] if each.protocol]
+    if result.description.command:  # a script explains its own cells
+        specs = [spec for _, spec in shown]
+        said += [*differences(specs, [group.variant for group, _ in shown]), *differing_loads(specs)]
+    return [*filter(None, said), *result.description.stated, *skipped_text(result.description.skipped)]
+
+
+def shows_harm(summary: Summary) -> bool:
+    """Whether harm was done, and the first table has all of it. It lacks what a goal allows, or a script leaves out."""
+    done = harms.done(harms.total(trial.harm for group in summary.groups for trial in group.trials))
+    return bool(done) and {*done} <= {each.name for each in (summary.asked if summary.own_table else summary.relevant)}
+
+
+def unmeasured(result: SweepResult, summary: Summary) -> list[str]:
+    """Why no trial has a metric that was asked for."""
+    own = dict.fromkeys(name for row in result.rows for name in row.result.figures if "." not in name)
+    said = []
+    for metric in (METRICS[each.built_in] for each in summary.unmeasured if each.built_in in METRICS):
+        if metric.runtime and all(group.runtime != metric.runtime for group in summary.groups):
+            world = model.world(metric.runtime)
+            said.append(f"Only {world} trials measure {metric.name}: use --runtime {metric.runtime}.")
+        else:  # its definition says what a trial needs to have it
+            said.append(f"No trial measured {metric.name}. {metric.definition.replace('`', '')}")
+    if unknown := [each.name for each in summary.unmeasured if each.built_in not in METRICS]:
+        said.append(f"No trial measured {listed(unknown)}." + f" The script measures {listed([*own])}." * bool(own))
+    return said
 
 
 def _server_links(groups: Sequence[Group]) -> list[str]:
@@ -164,7 +206,7 @@ def _parameters(trials: Sequence[Trial]) -> list[str]:
     return [f"Parameters of {protocol}: {text}." for protocol, text in texts.items() if text][:NAMED_PROTOCOLS]
 
 
-def _where(result: SweepResult) -> str:
+def _where(result: SweepResult, *, briefly: bool = False) -> str:
     trials, sittings = live.live(result.rows), result.description.sittings
     if not trials:
         return "failed."
@@ -199,7 +241,7 @@ def _where(result: SweepResult) -> str:
         text += f" Processes shared cores{some}: Ray had {had}."
     elif crowded := [name for name, count in cores.items() if 0 < count < nodes[name]]:
         text += " Processes shared cores" + f" on {len(crowded)} of them" * (len(cores) > 1) + "."
-    if any(each.side_by_side for each in reservations):
+    if not briefly and any(each.side_by_side for each in reservations):
         text += " Trials ran side by side, each on CPUs that Ray reserved for it."
         text += " With --jobs 1 they share no disk or network."
         if any(each.member_hosts for each in trials):
@@ -208,16 +250,9 @@ def _where(result: SweepResult) -> str:
     return text
 
 
-def _offered(load: Workload) -> str:
-    if load.rate is not None:
-        return f"{load.rate:,g} requests/s"
-    threads = f" with {load.threads:,} threads" + " each" * (load.clients > 1)
-    return plural(load.clients, "closed-loop client") + threads * (load.threads > 1)
-
-
 def _load(trials: Sequence[Trial]) -> list[str]:
     """The load, if all trials had the same: a fixed rate explains why their throughput is alike."""
-    loads = {_offered(each.workload) for each in trials}
+    loads = {offered(each.workload) for each in trials}
     if any(each.workload.script for each in trials):
         return []
     lengths, mixes = {each.duration for each in trials}, {operations_text(each) for each in trials}

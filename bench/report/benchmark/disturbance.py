@@ -56,10 +56,14 @@ def count_disturbed(group: Group, measures: Sequence[Measure]) -> int:
 
 
 def deciding(summary: Summary) -> list[Measure]:
-    """The metrics on which the choice of a setting rests; none if the answer makes no choice."""
+    """The metrics on which the answer rests: those of its effects and of its choice."""
     bounded = {summary.goal.columns[each.key] for each in summary.goal.bounds}
     ranked = (metric for each in summary.decisions for metric in each.deciding)
-    return [*dict.fromkeys([*ranked, *(each for each in summary.measures if each.name in bounded)])]
+    return [
+        *dict.fromkeys(
+            [*summary.effects.metrics, *ranked, *(each for each in summary.measures if each.name in bounded)]
+        )
+    ]
 
 
 def cautions(result: SweepResult, measures: Sequence[Measure] = ()) -> list[str]:

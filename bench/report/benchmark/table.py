@@ -217,6 +217,15 @@ def legend_of(groups: Sequence[Group], cells: Sequence[Cell]) -> str:
     return " ".join([*said, *_worst_of(groups), *_marks(cells)])
 
 
+def short_legend_of(groups: Sequence[Group], cells: Sequence[Cell]) -> str:
+    """For a terminal, whose line of conditions says what the brackets are: what would be misread without it."""
+    searched = any(each.capacity for group in groups for each in group.trials)
+    said = ["A capacity's brackets reach up to a rate that did not hold."] * searched + _worst_of(groups)
+    said += ["* omits an outage."] * any(cell.text.endswith("*") for cell in cells)
+    said += [f"{DAGGER} lasted until a fault ended."] * any(DAGGER in cell.text for cell in cells)
+    return " ".join(said)
+
+
 def _sizes(groups: Sequence[Group]) -> list[int]:
     """The numbers of trials on which the estimates rest."""
     return sorted({len(cell.counted) for group in groups for cell in group.parts} - {0})

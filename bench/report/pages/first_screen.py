@@ -19,15 +19,16 @@ from ...results.result import Conclusion, SweepResult
 from ...results.table import GAP, Table
 from ...results.terminal import terminal_width, wrapped_text
 from ...stats.contest import DECIDED, UNDECIDED, Form
-from ...summary import Group, Measure, Summary, summarize
+from ...summary import Group, Measure, summarize
 from ...summary.parts import makes_a_choice
 from ...summary.sweeps import measures_of
-from ...units import listed, plural
+from ...units import plural
 from ..benchmark import conditions, disturbance
 from ..benchmark.brief import WIDTH, brief_table, service_cell
 from ..benchmark.table import scores_of
 from ..sentences import advice, capacity, single_trial
 from ..sentences.basis import basis
+from ..sentences.choice import undecided_line
 from ..sentences.conclusions import alike_by, answered
 from ..sentences.wording import MARKS, TRADE_MARK
 from ..tables import model
@@ -59,6 +60,7 @@ class Opening:
         command: for an undecided answer, the command line that decides it.
         doubts: the cautions that could change the answer, to which a terminal keeps; None if any of them could.
         mark: what ``table`` calls its marked row.
+        brief_facts: what a terminal shows in place of ``facts`` and ``warnings``; None if it shows those.
         brief: makes the short form of ``scores`` for a width; None if there is none.
         parts: makes the tables of the sweep's parts for a width; None if it has none.
         only_parts: they replace the table of the whole sweep, because that marks no choice.
@@ -78,6 +80,7 @@ class Opening:
     command: str = ""
     doubts: tuple[str, ...] | None = None
     mark: str = Table.mark
+    brief_facts: tuple[str, ...] | None = None
     brief: Callable[[int], Table] | None = field(default=None, compare=False, repr=False)
     parts: Callable[[int], list[Section]] | None = field(default=None, compare=False, repr=False)
     only_parts: bool = False
@@ -138,6 +141,8 @@ class Opening:
             parts.append("\n".join([table.as_table().text(terminal_width()), *lines]))
         doubts = self.cautions if self.doubts is None else self.doubts
         below = [" ".join(self.facts)] * bool(self.facts) + [*self.warnings, *doubts]
+        if self.brief_facts is not None and with_scores and not full_table:
+            below = [*filter(None, self.brief_facts), *doubts]
         if self.scores is not None:
             parts[1] = "\n".join(
                 one_line(each) if each.startswith(COMMANDS) else wrapped_text(each) for each in self.lead.splitlines()
@@ -198,13 +203,6 @@ def _decidable(ruling: Ruling | None) -> bool:
     return any(each.form == UNDECIDED and not each.futile for each in ruling.decisions)
 
 
-def _unmeasured(result: SweepResult, summary: Summary) -> list[str]:
-    """The names in ``--show`` that a script turned out not to measure."""
-    own = dict.fromkeys(name for row in result.rows for name in row.result.figures if "." not in name)
-    missing = [each.name for each in summary.asked if not any(group.estimate(each) for group in summary.groups)]
-    return [f"No trial measured {listed(missing)}. The script measures {listed([*own])}."] * bool(missing and own)
-
-
 def _deciding_command(result: SweepResult) -> str:
     """The command that races the settings of a stored sweep; empty for sweeps that were joined."""
     if not result.description.resume or result.sources:
@@ -240,6 +238,7 @@ def opening(result: SweepResult, answer: str, table: Comparison | None, ruling: 
     measures: Sequence[Measure] = ()
     deciding: Sequence[Measure] = ()
     raced: list[str] = []
+    contested = True
     reason, brief, mark = advice.first_violation(result), None, MARKS[DECIDED]
     if trial is not None and trial.protocol and not groups and table is None:
         table = trial_digest(trial)
@@ -254,12 +253,15 @@ def opening(result: SweepResult, answer: str, table: Comparison | None, ruling: 
         parts = part_sections(result, "\n".join(lines)) if table is None else None
         only_parts = parts is not None and not makes_a_choice(result)
         raced = _race(result, ruling.form if ruling else summary.form, decidable=_decidable(ruling))
-        doubts = [*doubts, *_unmeasured(result, summary)]
+        doubts = [*doubts, *conditions.unmeasured(result, summary)]
         if ruling is not None:
             mark = TRADE_MARK if summary.trades else MARKS[ruling.form or DECIDED]
             table = table and _unmarked(table)  # the script chose without knowing the goal
         summary = summary.answering
         winners = _leaders(ruling, summary.groups) if ruling else []
+        unstated = [each for each in summary.decisions if each not in summary.contests]
+        winners = [group for group in winners if all(each.winner is not group for each in unstated)]
+        contested = summary.choice_first or bool(undecided_line(summary))
         measures = summary.measures
         deciding = disturbance.deciding(summary) if ruling else ()
         service = service_cell if summary.effects.service else None
@@ -274,10 +276,15 @@ def opening(result: SweepResult, answer: str, table: Comparison | None, ruling: 
         found = replace(found, lead="\n".join([*violations[:1], *reason, *violations[1:], *lines]), rest=())
     elif reason:
         found = replace(found, lead="\n".join([found.lead, *reason]))
+    if brief and table is None:
+        # The first warning is that on harm, which a comparison has in its columns.
+        untold = found.warnings[len(groups) > 1 and not parts and conditions.shows_harm(summary) :]
+        facts = " ".join([*conditions.brief_facts(result, groups), *raced])
+        found = replace(found, brief_facts=(facts, *untold))
     marked = partial(replace, mark=mark)
     found = replace(
         found,
-        command=_deciding_command(result) if _decidable(ruling) else "",
+        command=_deciding_command(result) if contested and _decidable(ruling) else "",
         brief=(lambda width: marked(brief(width))) if brief else None,
         parts=parts,
         only_parts=only_parts,

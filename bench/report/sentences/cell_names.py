@@ -101,5 +101,7 @@ def failures_text(parts: Sequence[Sequence[Group]], conditions: Sequence[str]) -
         faults = {fault_of(group) for group in part}
         fault = f"with {faults.pop()}" if len(faults) == 1 else "under the faults"
         others = at_point(part[0], [axis for axis in conditions if axis not in part[0].fault_axes])
-        texts.append(f"{fault} {others}".strip())
+        # A script's axis may stand for its faults, and then names them more briefly.
+        named_by_axis = others and not part[0].fault_axes and len({fault_of(each[0]) for each in parts}) > 1
+        texts.append(others if named_by_axis else f"{fault} {others}".strip())
     return texts

@@ -18,6 +18,7 @@ from ...stats.wording import quoted
 from ...summary import Decision, Group, Measure, Summary
 from ...summary.cells import split_by
 from ...summary.choice import Cause, sample_of
+from ...summary.contests import identical
 from ...summary.judging import Outcome
 from ...summary.metrics import measure
 from ...summary.promises import differing_promises
@@ -55,33 +56,36 @@ def choice_text(summary: Summary, stated: Stated) -> str:
         return _by_condition(summary, stated)
     (only,) = summary.decisions
     said = [*_verdict(only, summary, stated), *_others(only, summary, stated), *_simulated(only, summary)]
-    return " ".join([*said, *_caveats([only], summary, stated), *_risk(summary, stated)])
+    return " ".join([*said, *_caveats([only], summary, stated), *_risk([only], summary, stated)])
 
 
 def short_choice(summary: Summary, stated: Stated) -> list[str]:
     """What follows the effects: a trade, or what is decided. See also :func:`undecided_line`."""
-    trades, contests = summary.trades, [each for each in summary.decisions if len(each.groups) > 1]
+    contests = summary.contests
+    trades = [each for each in summary.trades if each in contests]
     said = []
     for first in trades[:1]:
         start = f"{where_of(first)}, " * bool(first.conditions)
         said.append(as_sentence(f"{start}the choice is a trade: {trade_text(first, stated)}"))
     settled = [each for each in contests if each.form != UNDECIDED and each not in trades]
+    chosen = []
     for alike in _by_answer(settled, lambda each: f"{each.form} {each.remaining and _names(each.remaining, each)}"):
         first, where = alike[0], _under(alike, summary)
         matters = first.form == EQUAL and any(_matters(each, summary) for each in alike)
         if first.winner is None:
             said.append(f"Every setting has a bad outcome{where}.")
-        elif first.form == DECIDED and len(alike) == 1:
+        elif first.form == DECIDED and len(summary.decisions) == 1:
             reason = _reason(first, first.winner, summary, stated) + _price(first, first.winner, stated)
             said.append(wording.decided(setting_of(first.winner, first) + where, reason))
         elif first.form == DECIDED:
-            said.append(f"Choose {setting_of(first.winner, first)}{where}.")
-        elif first.ruled_out or (not matters and _identical(first)):
+            chosen.append(setting_of(first.winner, first) + where)
+        elif first.ruled_out or (not matters and identical(first) and not first.conditions):
             said.append(_equal(first, where, matters=matters))
-        elif not matters:  # the effects have said how little they differ
-            said.append(f"Equal{where}: the choice between {_names(first.remaining, first)} does not matter.")
+        elif not matters and not first.conditions:  # the effects have said how little they differ
+            said.append(f"Equal: the choice between {_names(first.remaining, first)} does not matter.")
+    said = [*[f"Choose {', and '.join(chosen)}."] * bool(chosen), *said][: NAMED - 1]
     said += [text for each in contests[:1] if not each.conditions for text in _simulated(each, summary)]
-    return [*said, *_leaders_failures(contests), *_unmeasured(contests), *_risk(summary, stated)]
+    return [*said, *_unmeasured(contests), *_risk(contests, summary, stated)[:1]]
 
 
 def _price(decision: Decision, winner: Group, stated: Stated) -> str:
@@ -95,7 +99,7 @@ def _price(decision: Decision, winner: Group, stated: Stated) -> str:
 
 def undecided_line(summary: Summary) -> str:
     """The line that ends an answer whose contest is open; empty if none is."""
-    contests = [each for each in summary.decisions if len(each.groups) > 1 and each.form == UNDECIDED]
+    contests = [each for each in summary.contests if each.form == UNDECIDED and each not in summary.trades]
     if not contests:
         return ""
     clear = [each for each in contests if each.stands_out]
@@ -262,16 +266,9 @@ def _matters(decision: Decision, summary: Summary) -> bool:
     return any(map(replace(decision, shown=summary.columns).unequal, decision.tied)) or bool(promises)
 
 
-def _identical(decision: Decision) -> bool:
-    """Whether the remaining settings ran step for step alike with each seed. Such trials say nothing about them."""
-    traces = [{each.seed: each.trace_hash for each in group.trials} for group in decision.remaining]
-    shared = set.intersection(*map(set, traces))
-    return bool(shared) and all(traces[0][seed] and each[seed] == traces[0][seed] for seed in shared for each in traces)
-
-
 def _equal(decision: Decision, where: str, *, matters: bool) -> str:
     """By how much the remaining settings may differ in the ranked metrics."""
-    if not matters and _identical(decision):
+    if not matters and identical(decision):
         names = _names(decision.remaining, decision)
         return f"Equal{where}: {names} gave identical trials, so their difference never came into play."
     close, unresolved = [], []
@@ -409,7 +406,8 @@ def _had_faults(summary: Summary) -> bool:
 def untried(summary: Summary) -> list[str]:
     """A sentence if settings were compared without any fault, or a timeout without any that it should ride out."""
     specs = [group.trials[0].spec for group in summary.leading]
-    if summary.form is None or any(each.network.loss for each in specs):
+    chooses = summary.choice_first or any(each.form == DECIDED and not each.stronger for each in summary.contests)
+    if summary.form is None or not chooses or any(each.network.loss for each in specs):
         return []
     if not _had_faults(summary):
         return ["No fault was tried."]
@@ -450,11 +448,11 @@ def why_unserved(group: Group) -> list[str]:
     return [f'The most common failure was "{reason}".' for reason in most]
 
 
-def _risk(summary: Summary, stated: Stated) -> list[str]:
+def _risk(decisions: Sequence[Decision], summary: Summary, stated: Stated) -> list[str]:
     """What each leader does not promise, once for all conditions, unless it is worded as a trade."""
     said: dict[str, str] = {}
     trades = summary.trades
-    for each in (each for each in summary.decisions if each not in trades):
+    for each in (each for each in decisions if each not in trades):
         if each.risk is not None:
             weaker = next(group for group in each.groups if group.point == each.risk.setting)
             rival = next(group for group in each.groups if group.point == each.risk.rival)
@@ -466,13 +464,19 @@ def _risk(summary: Summary, stated: Stated) -> list[str]:
     return list(said.values())[:NAMED]
 
 
+def _in_short(decision: Decision, summary: Summary, stated: Stated) -> list[str]:
+    """The verdict under one of several conditions. Only a trade, or what sets equal settings apart, adds to it."""
+    first, *rest = _verdict(decision, summary, stated)
+    return [first, *rest[-1:] * (decision in summary.trades or decision.form == EQUAL)]
+
+
 def _by_condition(summary: Summary, stated: Stated) -> str:
     """One answer if all conditions agree, and otherwise one per condition."""
     decisions, first = summary.decisions, summary.decisions[0]
     everywhere = _under(decisions, summary)
     answers = {(each.form, frozenset(setting_of(group, each) for group in each.remaining)) for each in decisions}
     complete = len(decisions) == len(split_by(list(first.conditions), summary.groups))
-    closing = _risk(summary, stated)
+    closing = _risk(decisions, summary, stated)
     # Equal settings that differ in something else do so under one condition, so each gets its own line.
     differing = any(each.form == EQUAL and each.rival and each.unequal(each.rival) for each in decisions)
     if complete and not differing and len(answers) == 1 and first.winner is not None and first.form != UNDECIDED:
@@ -486,11 +490,12 @@ def _by_condition(summary: Summary, stated: Stated) -> str:
             said += _others(first, summary, stated)
         return " ".join([*said, *_caveats(decisions, summary, stated), *closing])
     lines = [
-        " ".join([*_verdict(each, summary, stated), *_simulated(each, summary), *_caveats([each], summary, stated)])
+        " ".join([*_in_short(each, summary, stated), *_simulated(each, summary)])
         if len(each.groups) > 1
         else f"{capitalized(where_of(each))}, only {setting_of(each.groups[0], each)} ran."
         for each in decisions[: NAMED + 1]
     ]
+    closing = [*_caveats(decisions, summary, stated), *closing]
     if hidden := decisions[len(lines) :]:
         undecided = sum(each.form == UNDECIDED for each in hidden)
         of_them = f", of which {undecided} {'is' if undecided == 1 else 'are'} undecided" * bool(undecided)

@@ -6,15 +6,16 @@ import math
 from collections.abc import Mapping, Sequence
 
 from ...metrics.catalog import OUTAGE, STALENESS, UNSERVED
+from ...metrics.longest_outage import had_fault
 from ...results.grid import show
 from ...stats.contest import UNDECIDED
-from ...stats.decision import Frequency
 from ...stats.significance import FEWEST
 from ...stats.wording import quoted
 from ...summary import Group, Measure, Summary, measure
 from ...summary.cells import CONDITIONS, conditions_of, point_text, split_by
 from ...summary.effects import MOST_CHANGES, Effects, kind_of
-from ...summary.promises import STALE, tolerated
+from ...summary.focus import MESSAGES
+from ...summary.promises import STALE, survives_a_region, tolerated
 from ...summary.service import (
     DOWN,
     NO_READS,
@@ -35,6 +36,7 @@ from .wording import TIMES
 
 SMALL = (0.05, 0.1, 0.2)
 """The shares that a change is said to stay below."""
+CONTINUES = "service continues"
 UNCLEAR = "shows no clear change"
 PER = {"mistake_rate": " per pair and second"}
 """The units that neither a value nor the noun of its metric has."""
@@ -48,24 +50,52 @@ STOPS = {
 }
 
 
-def effects_text(summary: Summary, stated: Stated) -> list[str]:
-    """What each axis changes, by how much, and what it leaves alone."""
+def effects_text(summary: Summary, stated: Stated, room: int) -> list[str]:
+    """What the axes change, the most important first, in ``room`` sentences. Harm is stated even without room."""
     effects = summary.effects
-    outcomes = {name: _outcome(name, cells, summary, stated) for name, cells in effects.outcomes.items()}
-    said = [*_never_served(summary), *_service(effects)]
-    said += [text for name, text in outcomes.items() if effects.usual(name)][:NAMED]
+    usual = [name for name in effects.outcomes if effects.usual(name)]
+    harms = [name for name in usual if measure(name).harm]
+    said = [*_never_served(summary), *(_outcome(name, summary, stated) for name in harms[:MOST_CHANGES])]
+    said += _service(effects)[: max(1, room - len(said))] if effects.service_differs else []
+    for name in [each for each in usual if each not in harms][: max(not said, room - len(said) - 1)]:
+        said.append(_outcome(name, summary, stated))
+    # What all cells suffer is no effect, but a reader must not take the effects for those of a sound system.
+    everywhere = [name for name in effects.unavoidable if name != UNSERVED or not effects.service]
+    last = _service(effects)[:1] if not effects.service_differs else []
+    room -= bool(last)
     # Beside a service that stops, the speed along each of several axes is left to the table.
-    if not effects.service or len(effects.groups[0].point) == 1 or effects.asked:
-        for trend in effects.trends[: NAMED + 1]:
-            if not (said and _only_leads(trend, summary)):
-                said += _trend(trend, summary, stated)
-            if trend is effects.trends[0] and (contrast := _elsewhere(trend, effects, stated)):
-                said += contrast
-                if len(effects.trends) == 2 and _same_metric(effects):  # all four corners of the grid have been given
-                    break
-    if everywhere := [name for name in effects.unavoidable if not stated.names(name)]:
-        said.append(f"Every cell had {listed([outcome_noun(name) for name in everywhere])}.")
-    return said + [text for name, text in outcomes.items() if not effects.usual(name)][:1]
+    if not effects.service_differs or len(effects.groups[0].point) == 1 or effects.asked:
+        said += _trends(summary, stated, room - len(said), follows=bool(said))
+    if everywhere := [name for name in everywhere if not stated.names(name) and not _negligible(name, effects)]:
+        last.append(f"Every cell had {listed([outcome_noun(name) for name in everywhere])}.")
+    rare = [name for name in effects.outcomes if name not in usual][: len(said) + len(last) < room]
+    return [*said, *last, *(_outcome(name, summary, stated) for name in rare)]
+
+
+def _negligible(outcome: str, effects: Effects) -> bool:
+    """Whether it is only the few requests that a crashed client had open."""
+    return outcome == UNSERVED and follows_the_load(measure(UNSERVED), effects.groups)
+
+
+def _trends(summary: Summary, stated: Stated, room: int, *, follows: bool) -> list[str]:
+    """The largest effect of each axis, and then what qualifies the first. ``follows``: another sentence leads."""
+    effects, said = summary.effects, list[str]()
+    for trend in effects.trends:
+        if len(said) >= max(room, not follows):
+            break
+        # That an axis changes nothing is news only if nothing else is.
+        if (follows or said) and (_only_leads(trend, summary) or (follows and not effects.main_changes(trend))):
+            continue
+        said += _trend(trend, summary, stated)[: max(1, room - len(said))]
+        if trend is not effects.trends[0] or len(said) >= room:
+            continue
+        # Only a reversal takes the room of another axis.
+        spare = room - len(said) > sum(bool(each.shown) for each in effects.trends[1:])
+        if contrast := _elsewhere(trend, effects, stated, only_reversed=not spare):
+            said += contrast
+            if len(effects.trends) == 2 and _same_metric(effects):  # all four corners of the grid have been given
+                break
+    return said
 
 
 def _same_metric(effects: Effects) -> bool:
@@ -80,17 +110,18 @@ def _only_leads(trend: Trend, summary: Summary) -> bool:
     return contested and seen and trend.axis not in summary.decisions[0].conditions
 
 
-def further_effects(summary: Summary, stated: Stated) -> list[str]:
+def further_effects(summary: Summary, stated: Stated, room: int) -> list[str]:
     """What a choice has left unsaid: the effect of each condition, and that of the settings on unranked metrics."""
     effects, conditions = summary.effects, conditions_of(summary.leading)
     said = []
     for trend in effects.trends:
-        changes = [each for each in effects.main_changes(trend) if each.shown]
+        changes = effects.shown_changes(trend)
+        changes = [each for each in changes if each.measure.built_in != MESSAGES or each.measure in effects.asked]
         if trend.axis not in conditions:
             named = {kind_of(each) for each in summary.measures if stated.names(each.name)}
             changes = [each for each in changes[: 1 + len(effects.asked)] if kind_of(each.measure) not in named]
         said += [as_sentence(_changes(trend, changes, stated))] if changes else []
-    return said[: NAMED - 1]
+    return said[: max(0, room)]
 
 
 # --- service and bad outcomes ---------------------------------------------------------------------------------------
@@ -116,7 +147,10 @@ def _service(effects: Effects) -> list[str]:
     for part, where in zip(parts, failures_text(parts, conditions), strict=True):
         by_clause.setdefault(_who_serves(part, states), []).append(where)
     said = []
-    for clause, places in list(by_clause.items())[: NAMED + 1]:
+    # Where the settings differ comes first, and where nothing happens to any of them last.
+    for clause, places in sorted(by_clause.items(), key=lambda each: (" only " not in each[0], CONTINUES in each[0])):
+        if len(places) == len(parts) > 1:
+            places = ["under every condition"]
         places[NAMED:] = [f"under {plural(len(places) - NAMED, 'more condition')}"] * (len(places) > NAMED)
         said.append(as_sentence(f"{either(places)}, {clause}"))
     return said
@@ -138,9 +172,9 @@ def _who_serves(cells: Sequence[Group], states: Mapping[Group, str]) -> str:
     return f"{full}service {verb}{during} only with {cells_text(serving, cells)}{mostly}"
 
 
-def _outcome(name: str, cells: Mapping[Group, Frequency], summary: Summary, stated: Stated) -> str:
+def _outcome(name: str, summary: Summary, stated: Stated) -> str:
     """Which cells had a bad outcome: with its share, or in how many of their trials."""
-    metric, effects = measure(name), summary.effects
+    metric, effects, cells = measure(name), summary.effects, summary.effects.outcomes[name]
     shares = {group: found.value for group in cells if (found := group.estimate(metric)) and found.value}
     as_share = (metric.harm or name == UNSERVED) and len(shares) == len(cells)
 
@@ -151,7 +185,11 @@ def _outcome(name: str, cells: Mapping[Group, Frequency], summary: Summary, stat
         hits, trials = (sum(each) for each in zip(*(cells[group] for group in groups), strict=True))
         return f" (in {hits} of {trials} trials)" if hits < trials else ""
 
-    if len(cells) < NAMED and any(amount([group]) for group in cells):
+    if (
+        len(cells) < NAMED
+        and (len(cells) == 1 or len(effects.groups[0].point) == 1)
+        and any(amount([group]) for group in cells)
+    ):
         where = listed([quoted(group.name) + amount([group]) for group in cells])
     else:
         every = len(cells) == len(effects.groups)
@@ -182,6 +220,8 @@ def _trend(trend: Trend, summary: Summary, stated: Stated) -> list[str]:
     whole = len(changes) == 1 and first.shown and (first.before, first.after) == (trend.line[0], trend.line[-1])
     survives = _survives(trend, stated, within_span=whole)
     said = [f"{text}, and {survives}"] if whole and survives else [text, survives]
+    if not first.shown and (shown := summary.effects.shown_changes(trend)):
+        return [as_sentence(each) for each in (text, _further(trend, shown, first, stated), survives) if each]
     # What matters more than the changes that are shown may itself change much.
     order = summary.effects.measures
     kinds = {kind_of(each.measure) for each in changes}
@@ -190,14 +230,20 @@ def _trend(trend: Trend, summary: Summary, stated: Stated) -> list[str]:
     more = earlier or [each for each in seen if each.measure in (*summary.asked, *summary.ranking[:2])][:1]
     more = [each for each in more if _doubt(each) == _doubt(more[0])][:MOST_CHANGES]
     if more:
-        same = all((each.before, each.after) == (first.before, first.after) for each in more)
-        text = listed([_change(each, stated) for each in more]) if same else _changes(trend, more, stated)
-        said.append(text + _doubt(more[0]))
-    if clauses := _unchanged(trend, summary, [*changes, *more]):
+        said.append(_further(trend, more, first, stated) + _doubt(more[0]))
+    if clauses := _unchanged(trend, summary, [*changes, *more], only_before=first):
         # The line leaves out the cells whose service stopped, and these clauses would be false of them.
         partial = any(group not in trend.line for group in summary.effects.service)
         said.append("where service continues, " * partial + ", and ".join(clauses))
     return [as_sentence(each) for each in said if each][:NAMED]
+
+
+def _further(trend: Trend, changes: Sequence[Change], first: Change, stated: Stated) -> str:
+    """Changes after the first. Those between the same two cells do not name them again."""
+    turned = [each.reversed if (each.after, each.before) == (first.before, first.after) else each for each in changes]
+    if all((each.before, each.after) == (first.before, first.after) for each in turned):
+        return listed([_change(each, stated) for each in turned])
+    return _changes(trend, changes, stated)
 
 
 def _doubt(change: Change) -> str:
@@ -270,6 +316,8 @@ def _size(change: Change, stated: Stated) -> str:
 
 def _survives(trend: Trend, stated: Stated, *, within_span: bool = False) -> str:
     """How the tolerated failures change along the line. ``within_span``: its sentence has named both ends."""
+    if len({survives_a_region(group) for group in trend.line}) > 1:
+        return ""  # a count of servers would mislead, and the trade names the region
     by_count: dict[int, list[Group]] = {}
     for group in trend.line:
         if (count := tolerated(group)) is not None:
@@ -287,8 +335,14 @@ def _survives(trend: Trend, stated: Stated, *, within_span: bool = False) -> str
     return f"the cluster survives {listed(parts)}"
 
 
-def _unchanged(trend: Trend, summary: Summary, changes: Sequence[Change]) -> list[str]:
-    """How large a change could still be, in the first metrics that were asked for or are ranked and show none."""
+def _unchanged(
+    trend: Trend, summary: Summary, changes: Sequence[Change], only_before: Change | None = None
+) -> list[str]:
+    """How large a change could still be, in the first metrics that were asked for or are ranked and show none.
+
+    Beside a change, that is said only of the metrics that were asked for, are the focus, or matter more.
+    """
+    order, about = summary.effects.measures, [*summary.asked, *summary.focus]
     changed = [each.measure for each in (*changes, *trend.shown)]
     ranked = [each for each in summary.ranking if kind_of(each) not in map(kind_of, changed)]
     # A change that is plain in the table, though not proven, must not be called unclear.
@@ -299,9 +353,15 @@ def _unchanged(trend: Trend, summary: Summary, changes: Sequence[Change]) -> lis
         estimates = [group.estimate(metric) for group in trend.line]
         if metric in changed or metric not in summary.effects.measures or follows_the_load(metric, trend.line):
             continue
+        if only_before and metric not in about and order.index(metric) > order.index(only_before.measure):
+            continue
         if kind_of(metric) == OUTAGE and all(each and (each.at_most or not each.value) for each in estimates):
-            said.append("no outage was detected")
-        elif (verb := _at_most(metric, trend.line)) and not (metric in notable and verb.startswith(UNCLEAR)):
+            faults = any(had_fault(trial) for group in trend.line for trial in group.counted)
+            detected = any(reading.best for each in filter(None, estimates) for reading in each.readings)
+            said += ["no outage was detected"] * (faults and not detected)
+        elif verb := _at_most(metric, trend.line):
+            if verb.startswith(UNCLEAR) and (metric in notable or (verb == UNCLEAR and metric != order[0])):
+                continue
             by_verb.setdefault(verb, []).append(f"the {noun_of(metric)}")
         if len(said) + sum(map(len, by_verb.values())) == NAMED - 1 or any(
             each.startswith(UNCLEAR) for each in by_verb
@@ -321,12 +381,12 @@ def _at_most(metric: Measure, line: Sequence[Group]) -> str:
         return f"stays at {value_of(line[0], metric)}".replace("at at least", "at least") * constant
     if share < SMALL[-1]:
         return f"changes by less than {next(each for each in SMALL if share < each):.0%}"
-    size = f"{math.ceil(10 * share) / 10:.0%}" if share < 1 else f"a factor of {math.ceil(1 + share):,}"
-    return f"{UNCLEAR}, but could differ by {size}"
+    # A bound of twice the value or more rules out nothing that a reader would have expected.
+    return UNCLEAR + f", but could differ by {math.ceil(10 * share) / 10:.0%}" * (share < 1)
 
 
-def _elsewhere(trend: Trend, effects: Effects, stated: Stated) -> list[str]:
-    """The first change at the opposite end of the other axes, if it is absent, much smaller or reversed there."""
+def _elsewhere(trend: Trend, effects: Effects, stated: Stated, *, only_reversed: bool) -> list[str]:
+    """The first change at other values of the other axes, if it is absent, much smaller or reversed there."""
     if (other := trend.elsewhere) is None or not (changes := effects.main_changes(trend)):
         return []
     first, axis = changes[0], trend.axis
@@ -336,7 +396,7 @@ def _elsewhere(trend: Trend, effects: Effects, stated: Stated) -> list[str]:
     share = largest_change(metric, other.line)
     if (there := next((each for each in other.changes if each.measure == metric), None)) is None:
         verb = _at_most(metric, other.line) if share is None or share < abs(first.factor - 1) / 2 else ""
-        return [as_sentence(f"{_fixed(other)}, the {noun_of(metric)} {verb}")] * bool(verb)
+        return [as_sentence(f"{_fixed(other)}, the {noun_of(metric)} {verb}")] * bool(verb and not only_reversed)
     if there.before.point[axis] == first.after.point[axis]:
         there = there.reversed
     if len({(show(axis, each.before.point[axis]), show(axis, each.after.point[axis])) for each in (first, there)}) > 1:
@@ -344,6 +404,6 @@ def _elsewhere(trend: Trend, effects: Effects, stated: Stated) -> list[str]:
     if there.rises != first.rises and (there.shown or there.notable):
         return [as_sentence(f"{_fixed(other)}, {_change(there, stated)} instead{_doubt(there)}")]
     sizes = [abs(math.log(each.factor)) if each.factor > 0 else math.inf for each in (first, there)]
-    if there.rises == first.rises and sizes[1] < sizes[0] / 2:
+    if there.rises == first.rises and sizes[1] < sizes[0] / 2 and not only_reversed:
         return [as_sentence(f"{_fixed(other)}, the {noun_of(metric)} only {_size(there, stated)}{_doubt(there)}")]
     return []

@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 
 from ...metrics.catalog import LONGEST_OUTAGE, OUTAGE, UNSERVED
+from ...results.answer import sentences
 from ...summary import Group, Summary
 from ...summary.cells import point_text
 from ...summary.judging import Outcome
@@ -27,6 +28,8 @@ from .phrases import (
 )
 from .reservations import reservations
 
+SENTENCES = 3
+"""An answer has room for so many, beside what could change it."""
 NO_TREND = "No two cells that can be compared differ in only one axis. See the table."
 
 
@@ -46,9 +49,12 @@ def _answer(summary: Summary) -> list[str]:
         return [_alone(groups[0], summary)]
     if summary.choice_first:
         choice = _where_met(summary, stated) if summary.form is None else choice_text(summary, stated)
-        said = [choice, *further_effects(summary, stated)]
+        said = [choice, *further_effects(summary, stated, SENTENCES - len(sentences(choice)))]
     else:
-        paragraphs = " ".join(effects_text(summary, stated)), " ".join(short_choice(summary, stated))
+        # The choice is worded last, because it leaves out the numbers that the effects have given.
+        chooses = bool(short_choice(summary, Stated()) or undecided_line(summary))
+        effects = effects_text(summary, stated, SENTENCES - chooses)
+        paragraphs = " ".join(effects), " ".join(short_choice(summary, stated))
         said = ["\n".join(filter(None, paragraphs)) or NO_TREND]
     said += [*untried(summary), *_which_outage(summary)]
     if summary.unjudged:

@@ -10,7 +10,7 @@ from ...stats.decision import is_above
 from ...stats.significance import MARGIN
 from ...summary import Decision, Group
 from ...summary.focus import is_by_kind
-from ...summary.promises import risk_of, tolerated
+from ...summary.promises import needs_a_region, risk_of, tolerated
 from ...summary.trends import factor_between
 from ...units import listed, plural
 from . import wording
@@ -55,7 +55,9 @@ def loss_text(leader: Group, rival: Group, stated: Stated) -> str:
     """What a setting does not promise, beginning with a verb."""
     parts = []
     own, theirs = tolerated(leader), tolerated(rival)
-    if own is not None and theirs is not None and own < theirs:
+    if needs_a_region(leader, rival):
+        parts.append("does not survive the loss of a region")
+    elif own is not None and theirs is not None and own < theirs:
         known = {leader, rival} <= stated.failures
         parts.append("survives fewer failures" if known else f"survives {plural(own, 'failure')} instead of {theirs}")
     if risk := risk_of(leader, [rival]):

@@ -24,14 +24,17 @@ def test_only_the_transactions_of_the_load_count_also_if_they_end_after_it() -> 
         *(voted(990, "n1", "c"), decided(1090, "n1", "c")),
         *(voted(2000, "n1", "final read"), decided(2001, "n1", "final read")),
     ]
-    found = commit_metrics(sorted(events, key=lambda each: each.at), 50 * MS, 1000 * MS)
-    assert found == pytest.approx({"aborted_share": 1 / 3, "mean_in_doubt_s": (0.02 + 0.03 + 0.1) / 3})
+    found = commit_metrics(sorted(events, key=lambda each: each.at), [], 50 * MS, 1000 * MS, 3000 * MS)
+    assert found == pytest.approx(
+        {"aborted_share": 1 / 3, "in_doubt_s": 0.1, "mean_in_doubt_s": (0.02 + 0.03 + 0.1) / 3}
+    )
 
 
-def test_a_participant_that_never_decides_leaves_no_mean() -> None:
+def test_a_participant_that_never_decides_is_in_doubt_until_the_end_unless_it_crashed() -> None:
     events = [voted(0, "n1", "a"), voted(0, "n2", "a"), decided(10, "n1", "a")]
-    assert commit_metrics(events, 0, 1000 * MS) == {"aborted_share": 0}
+    assert commit_metrics(events, [(20 * MS, "n1")], 0, 1000 * MS, 3000 * MS)["in_doubt_s"] == 3
+    assert commit_metrics(events, [(20 * MS, "n2")], 0, 1000 * MS, 3000 * MS)["in_doubt_s"] == 0.01
 
 
 def test_other_protocols_have_neither() -> None:
-    assert commit_metrics([Emitted(0, "n1", "Decided")], 0, 1000 * MS) == {}
+    assert commit_metrics([Emitted(0, "n1", "Decided")], [], 0, 1000 * MS, 3000 * MS) == {}

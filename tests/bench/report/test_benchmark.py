@@ -170,4 +170,4 @@ def test_a_narrow_table_has_no_column_only_for_the_count_of_disturbed_trials() -
     summary = summarize(swept(trials(0.1), late))
     wide, narrow = (brief_table(summary, width=width) for width in (100, 20))
     assert (wide.columns[-1].name, narrow.columns[-1].name) == ("verdict", "outage")
-    assert "verdict valid" in narrow.legend
+    assert "valid 1/1" in narrow.legend

@@ -100,7 +100,7 @@ def test_undetected_outages_are_upper_bounds_and_do_not_differ() -> None:
 def test_without_a_fault_a_slow_response_is_no_outage() -> None:
     result = by_nodes(cell(0.00964, 0.02, spec=CLOSED, faults=()), cell(0.0552, 0.01, spec=CLOSED, faults=()))
     assert answer(result) == (
-        "From 1 to 2 nodes, the p99 falls from 20.0 ms to 10.0 ms. The throughput and the p50 change by less than 5%.\n"
+        "From 1 to 2 nodes, the p99 falls from 20.0 ms to 10.0 ms. The throughput changes by less than 5%.\n"
         "Choose nodes 2: it is the fastest, with the lowest p99. No fault was tried."
     )
     assert "outage" not in opening(result, "", None).text()
@@ -134,10 +134,8 @@ def test_settings_are_compared_only_under_equal_conditions() -> None:
 
     assert grid(0.1, 0.2, 0.3, 0.4).startswith("Choose nodes 3 for every value of latency. At latency 1 ms, it has")
     assert grid(0.1, 0.2, 0.4, 0.3).splitlines() == [
-        "Choose nodes 3 at latency 1 ms: it has the shortest outage (100 ms). "
-        "Compared with nodes 5, it has a 50% shorter outage.",
+        "Choose nodes 3 at latency 1 ms: it has the shortest outage (100 ms).",
         "Choose nodes 5 at latency 18 ms: it has the shortest outage (300 ms). "
-        "Compared with nodes 3, it has a 25% shorter outage. "
         "From latency 1 ms to 18 ms with 3 nodes, the outage rises by a factor of 4.0.",
     ]
 
@@ -147,14 +145,15 @@ def test_conditions_alone_are_described_one_at_a_time() -> None:
     cells = [cell(p99=0.01), cell(p99=0.3), cell(p99=0.05), cell(p99=None, unserved=0.1)]
     assert answer(swept(zip(points, cells, strict=True))) == (
         'The trials had unserved requests only with "rate 200, loss 0.1" (10%). '
-        "From rate 100 to 200 at loss 0, the p99 rises from 10.0 ms to 50.0 ms. "
-        "From loss 0 to 0.1 at rate 100, the p99 rises by a factor of 30."
+        "From loss 0 to 0.1 at rate 100, the p99 rises from 10.0 ms to 300 ms. "
+        "From rate 100 to 200 at loss 0, the p99 rises by a factor of 5.0."
     )
 
 
 def test_a_script_keeps_its_metric_and_otherwise_answers_as_a_command() -> None:
     cells = cell(0.1, 0.5), cell(0.5, 0.1)
-    assert opening(by_nodes(*cells), "", None) == opening(by_nodes(*cells, command="bench sweep raft"), "", None)
+    script, command = (opening(by_nodes(*cells, command=each), "", None) for each in ("", "bench sweep raft"))
+    assert (script.lead, script.first_table) == (command.lead, command.first_table)
     assert told(*cells, metric="p99_s").startswith("Choose nodes 2: it has the lowest p99")
 
 
@@ -280,7 +279,7 @@ def test_a_trend_is_stated_for_the_metric_that_changed() -> None:
     cells = [cell(0, p99, n=1, unavailable_resolution_s=bound) for p99, bound in [(0.02, 0.0856), (0.16, 0.0968)]]
     assert answer(swept(zip([{"rate": 1}, {"rate": 2}], cells, strict=True))) == (
         "From rate 1 to 2, the p99 rises from 20.0 ms to 160 ms, which may be chance with fewer than 3 trials per "
-        "cell. No outage was detected, and the p50 stays at 2.00 ms."
+        "cell. No outage was detected."
     )
     stuck = cell(n=1, unavailable_censored=True)
     assert "no recovery to" not in answer(swept([({"rate": 1}, stuck), ({"rate": 2}, stuck)]))

@@ -12,7 +12,7 @@ from bench.summary.disturbance import disturbances_of
 from bench.summary.metrics import measure
 from bench.trial import Bias, Latency, NodeCost, Result
 
-from .made import OPEN, by_nodes, cell
+from .made import CLOSED, OPEN, by_nodes, cell
 
 LIVE = replace(OPEN, runtime="ray")
 IDLE = Bias(generator_lateness_p50_s=0.0002, generator_lateness_p99_s=0.002, generator_lateness_max_s=0.003)
@@ -61,7 +61,7 @@ def test_the_terminal_names_a_disturbed_p99_only_if_the_outage_does_not_decide(
     top = opening(by_nodes(live(costs=SLOW_DISK), cell(other_outage_s, 0.015, spec=LIVE, bias=IDLE), live=3), "", None)
     assert "slow syncs" in " ".join(top.cautions)
     assert ("slow syncs" in top.text()) == in_terminal
-    assert "Medians over trials, with their range in brackets. 6 live trials" in " ".join(top.text().split())
+    assert "Medians (ranges) of 3 live trials" in " ".join(top.text().split())
 
 
 @pytest.mark.parametrize(("late_s", "marked"), [(0.02, True), (0.002, False)])
@@ -71,3 +71,12 @@ def test_an_unanswered_percentile_is_disturbed_by_what_slowed_the_served_request
     unanswered = {"latency_s": Latency(censored=0.6), "served_s": Latency(p50=0.05)}
     trials = [replace(each, **unanswered) for each in live(bias=bias)]
     assert [each is not None for each in disturbances_of(trials, measure("p99_s"))] == [marked] * 3
+
+
+@pytest.mark.parametrize(("tail_s", "marked"), [(0.02, True), (0.008, False)])
+def test_rare_long_delays_disturb_the_throughput_of_a_closed_loop(tail_s: float, marked: bool) -> None:
+    """One in a hundred waits so long at each of four hops, and a fifth of the p50 of 2 ms matters: from 10 ms on."""
+    bias = replace(IDLE, link_lateness_p99_s=tail_s, link_lateness_max_s=tail_s)
+    trials = cell(0, spec=replace(CLOSED, runtime="ray"), faults=(), bias=bias)
+    assert [each is not None for each in disturbances_of(trials, measure("throughput_ops_s"))] == [marked] * 3
+    assert ("throughput" in " ".join(opening(by_nodes(trials, trials, live=3), "", None).doubts or ())) == marked

@@ -24,12 +24,11 @@ def sizes(throughputs: dict[int, tuple[float, ...]], **described: Any) -> SweepR
     return swept([({"nodes": nodes}, trials) for nodes, trials in cells.items()], **described)
 
 
-def test_the_effect_comes_first_with_its_interval_and_what_stays() -> None:
+def test_the_effect_comes_first_with_its_interval() -> None:
     # The ratios are 0.92 with a deviation of 0.008, and t is 4.3, so the interval is 0.92 +- 0.02.
     said = answer(sizes({3: (1000.5, 1000.5, 1000.5), 7: (912.5, 920.5, 928.5)}))
     assert said.splitlines()[0] == (
-        "From 3 to 7 nodes, the throughput falls by 8% (6 to 10%), and the cluster survives 3 failures instead of 1. "
-        "The p99 and the p50 change by less than 5%."
+        "From 3 to 7 nodes, the throughput falls by 8% (6 to 10%), and the cluster survives 3 failures instead of 1."
     )
 
 
@@ -54,7 +53,8 @@ def test_a_change_on_which_all_trials_agree_is_not_called_unclear() -> None:
 def test_fewer_tolerated_failures_are_a_trade_in_every_form(of_five: tuple[float, ...], decide: bool) -> None:
     result = sizes({3: (1000, 1001, 1002), 5: of_five}, decide=decide)
     said = answer(result)
-    assert "a trade: with 3 nodes instead of 5, the system " in said and "survives" in said
+    gains = of_five[1] < 1000  # without a gain, only the user who asked for a choice is told of a trade
+    assert ("a trade: with 3 nodes instead of 5, the system " in said) == (decide or gains) and "survives" in said
     assert "Choose" not in said and "does not matter" not in said
     assert said.startswith(summarize(result).form.capitalize()) == decide
     assert summarize(result).winner.point == {"nodes": 3}
@@ -87,10 +87,10 @@ def test_an_effect_that_reverses_under_another_condition_is_stated_for_both() ->
     outages = {(1, 0.0): 0.1, (2, 0.0): 0.2, (1, 0.1): 0.9, (2, 0.1): 0.3}
     said = answer(swept([({"nodes": nodes, "loss": loss}, cell(each)) for (nodes, loss), each in outages.items()]))
     assert said.startswith(
-        "From 1 to 2 nodes at loss 0, the outage rises from 100 ms to 200 ms. "
-        "At loss 0.1, the outage falls from 900 ms to 300 ms instead."
+        "From 1 to 2 nodes at loss 0.1, the outage falls from 900 ms to 300 ms. "
+        "At loss 0, the outage rises from 100 ms to 200 ms instead."
     )
-    assert "Choose nodes 1 at loss 0:" in said and "Choose nodes 2 at loss 0.1:" in said
+    assert said.endswith("Choose nodes 1 at loss 0, and nodes 2 at loss 0.1.")
 
 
 def test_a_share_in_a_goal_is_repeated_as_it_was_typed() -> None:
@@ -179,7 +179,7 @@ def test_without_a_fault_the_latency_comes_before_the_outage() -> None:
 def test_one_unserved_request_in_every_trial_is_no_effect() -> None:
     cells = (cell(unserved=1 / (ok + 1), operations=Operations(ok=ok, fail=0, info=1)) for ok in (999, 499))
     said = answer(by_nodes(*cells))
-    assert "Every cell had unserved requests" in said and "unserved requests rises" not in said
+    assert "unserved requests rises" not in said
 
 
 def test_a_cell_that_served_nothing_is_named_beside_its_violation() -> None:

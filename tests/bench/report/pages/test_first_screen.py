@@ -13,6 +13,8 @@ from bench.cli import main
 from bench.report.pages.first_screen import opening
 from bench.report.plotting.defaults import opening_plots
 from bench.report.plotting.panels import panels
+from bench.report.sentences.effects import effects_text
+from bench.report.sentences.phrases import Stated
 from bench.results.table import Table
 from bench.summary import summarize
 
@@ -32,10 +34,10 @@ def printed(command: str, folder: Path, code: int = 0) -> str:
 
 
 def test_what_does_not_change_is_said_only_of_the_cells_that_serve(tmp_path: Path) -> None:
-    command = "sweep leaderless write_level=ONE,QUORUM,ALL --rate 100 --latency 1ms --duration 1.5 --show write_p50"
-    words = [*command.split(), "--fault", "crash n3 at 500ms", *SIMULATED.split(), "--out", str(tmp_path)]
-    said = " ".join(CliRunner().invoke(main, words).output.split())
-    assert "Where service continues, no outage was detected" in said, said
+    load = {"rate": 100, "latency": "1ms", "duration": 1.5, "fault": "crash n3 at 500ms"}
+    axes = {"write_level": ["ONE", "QUORUM", "ALL"]}
+    result = bench.run_sweep("leaderless", axes, runtime="sim", seeds=3, jobs=1, out=tmp_path, **load)
+    assert effects_text(summarize(result), Stated(), room=5)[-1].startswith("Where service continues, the read p99")
 
 
 def test_levels_under_crashes_are_a_table_of_what_is_served(tmp_path: Path) -> None:
@@ -56,7 +58,7 @@ def test_levels_under_crashes_are_a_table_of_what_is_served(tmp_path: Path) -> N
 def test_what_is_equal_is_said_once_unless_it_was_asked_for() -> None:
     table = opening(by_nodes(cell(0.1), cell(0.5), shown=("p50_s",)), "", None).first_table
     assert texts(table) == [["nodes", "p50", "outage"], ["1", "2.00 ms", "100 ms"], ["2", "2.00 ms", "500 ms"]]
-    assert "p99 10.0 ms" in table.legend and "verdict valid 3/3" in table.legend
+    assert "p99 10.0 ms" in table.note and "valid 3/3" in table.legend
 
 
 @pytest.mark.parametrize(("rates", "rows"), [(3, 2), (12, 24)])

@@ -1,0 +1,95 @@
+"""The one line beneath a terminal's table: what its numbers are, and the conditions that the user did not type."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Callable, Collection, Sequence
+
+from ...network.placement import region_lists
+from ...results.result import SweepResult
+from ...stats.intervals import LEVEL, interval
+from ...summary import Group
+from ...trial import Trial
+from ...units import listed, plural
+from ...workload.spec import Workload
+from ..sentences.setup import asked, family_of, faults_text, network_parts
+from ..tables import model
+
+
+def offered(load: Workload) -> str:
+    """The rate of an open loop, or the clients of a closed one."""
+    if load.rate is not None:
+        return f"{load.rate:,g} requests/s"
+    threads = f" with {load.threads:,} threads" + " each" * (load.clients > 1)
+    return plural(load.clients, "closed-loop client") + threads * (load.threads > 1)
+
+
+def _operations(trial: Trial) -> str:
+    """Only a mix of reads and writes means something without the manual."""
+    shares = dict(asked(trial))
+    return f"{shares['read']:.0%} reads" if "read" in shares else ""
+
+
+def _regions(which: int, who: str) -> Callable[[Trial], str]:
+    def text(trial: Trial) -> str:
+        names = region_lists(trial.network, trial.nodes, trial.workload.clients)[which]
+        return f"{who} in {names}" * bool(names)
+
+    return text
+
+
+def _delay(trial: Trial) -> str:
+    return "" if trial.network.regions is not None else network_parts(trial)[0]
+
+
+def _links(trial: Trial) -> str:
+    """Reliable links are a default only under loss, and only for protocols whose counterparts use TCP."""
+    return "reliable links" * bool(trial.network.reliable and trial.network.loss)
+
+
+def _keys(trial: Trial) -> str:
+    family = family_of(trial)
+    return plural(trial.workload.keys, "key") * (family is None or family.opinions is None or family.kind == "register")
+
+
+CONDITIONS: tuple[tuple[Collection[str], Callable[[Trial], str]], ...] = (
+    (("--nodes", "--server-regions"), lambda trial: plural(trial.nodes, "server")),
+    (("--latency", "--network"), _delay),
+    (("--reliable",), _links),
+    (("--server-regions",), _regions(0, "servers")),
+    (("--client-regions",), _regions(1, "clients")),
+    (("--rate", "--clients"), lambda trial: offered(trial.workload)),
+    (("--workload", "--write-share"), _operations),
+    (("--keys",), _keys),
+    (("--duration",), lambda trial: f"{round(trial.duration / 1e9, 2):g} s of load"),
+    (("--fault", "--nemesis"), lambda trial: faults_text(trial).removeprefix("none")),
+)
+"""Each condition in words, with the options by which a user gives it."""
+
+
+def untyped_line(result: SweepResult, groups: Sequence[Group]) -> str:
+    """What the table's numbers rest on, and what all trials shared without the command line saying so."""
+    if not model.ran(each for group in groups for each in group.trials):
+        return ""
+    typed = {word.partition("=")[0] for word in shlex.split(result.description.command)}
+    if not result.description.command:  # a script has chosen these to suit its question
+        typed = {"--workload", "--keys", "--duration"}
+    # Two trials of a cell show whether a script varies it by the seed.
+    specs = [each.spec for group in groups for each in group.trials[:2] if each.protocol]
+    own_servers = any(each.connect is not None or each.workload.script for each in specs)
+    texts = ({*map(text, specs)} for options, text in CONDITIONS if typed.isdisjoint(options) and not own_servers)
+    shared = [text for each in texts if len(each) == 1 for text in each if text]
+    return "; ".join(filter(None, [_basis(groups), ", ".join(shared)])) + "."
+
+
+def _basis(groups: Sequence[Group]) -> str:
+    sizes = sorted({len(cell.trials) for group in groups for cell in group.parts})
+    worlds = listed([*dict.fromkeys(model.world(group.runtime) for group in groups)])
+    if sizes == [1]:
+        return f"1 {worlds} trial" + " per cell" * (len(groups) > 1)
+    count = " to ".join(map(str, dict.fromkeys((sizes[0], sizes[-1]))))
+    if any(each.capacity for group in groups for each in group.trials):  # the legend explains these brackets
+        return f"Medians of {count} {worlds} searches"
+    ranges = (interval(range(size)).level < LEVEL for size in sizes if size > 1)
+    brackets = " or ".join(dict.fromkeys("ranges" if each else "95% intervals" for each in ranges))
+    return f"Medians ({brackets}) of {count} {worlds} trials"
