@@ -104,11 +104,12 @@ def brief_table(summary: Summary, chosen: Collection[Group] = (), width: int = W
     across = next(
         (axis for axis in (*_second_axes(groups), *_settings_across(summary)) if laid_out(needed, axis).fits(width)), ""
     )
+    named = [*summary.effects.metrics, *(one for each in summary.contests for one in (*each.merits, *each.ahead[:1]))]
     for each in others:
         metrics = sum(field.metric is not None for field in needed)
         if metrics >= MOST_METRICS:
             break
-        if metrics >= FEW_METRICS and len(groups) > 1 and each.metric not in summary.headline:
+        if metrics >= FEW_METRICS and len(groups) > 1 and each.metric not in named:
             continue
         if each not in needed and laid_out([*needed, each], across).fits(width):
             needed.append(each)

@@ -99,8 +99,8 @@ def doubts(result: SweepResult, groups: Sequence[Group], measures: Sequence[Meas
 def _stalls(groups: Sequence[Group]) -> list[str]:
     stalls = sum(stalled(each) for group in groups for each in group.counted)
     return [
-        f"In {plural(stalls, 'trial')}, some or all clients had an outage. A closed loop sends nothing while it "
-        "waits, so the latencies omit the outage and meet a bound only if it does. Give --rate for an open loop."
+        f"In {plural(stalls, 'trial')}, the latencies omit an outage, because a closed loop sends nothing while it "
+        "waits. Give --rate for an open loop."
     ] * bool(stalls)
 
 

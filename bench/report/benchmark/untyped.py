@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 
 from ...network.placement import region_lists
 from ...results.result import SweepResult
@@ -14,6 +14,8 @@ from ...units import listed, plural
 from ...workload.spec import Workload
 from ..sentences.setup import asked, family_of, faults_text, network_parts
 from ..tables import model
+
+MOST_PLACEMENTS = 3
 
 
 def offered(load: Workload) -> str:
@@ -30,12 +32,13 @@ def _operations(trial: Trial) -> str:
     return f"{shares['read']:.0%} reads" if "read" in shares else ""
 
 
-def _regions(which: int, who: str) -> Callable[[Trial], str]:
-    def text(trial: Trial) -> str:
-        names = region_lists(trial.network, trial.nodes, trial.workload.clients)[which]
-        return f"{who} in {names}" * bool(names)
-
-    return text
+def _regions(trials: Sequence[Trial], typed: Collection[str]) -> Iterator[str]:
+    """Where servers and clients were. That may differ between cells, as it does with the number of servers."""
+    lists = [region_lists(each.network, each.nodes, each.workload.clients) for each in trials]
+    for at, who in enumerate(("server", "client")):
+        ways = [*dict.fromkeys(each[at] for each in lists if each[at])]
+        if 0 < len(ways) <= MOST_PLACEMENTS and f"--{who}-regions" not in typed and f"{who}_regions" not in typed:
+            yield f"{who}s in {' or '.join(ways)}"
 
 
 def _delay(trial: Trial) -> str:
@@ -56,11 +59,10 @@ CONDITIONS: tuple[tuple[Collection[str], Callable[[Trial], str]], ...] = (
     (("--nodes", "--server-regions"), lambda trial: plural(trial.nodes, "server")),
     (("--latency", "--network"), _delay),
     (("--reliable",), _links),
-    (("--server-regions",), _regions(0, "servers")),
-    (("--client-regions",), _regions(1, "clients")),
     (("--rate", "--clients"), lambda trial: offered(trial.workload)),
     (("--workload", "--write-share"), _operations),
     (("--keys",), _keys),
+    (("--distribution",), lambda trial: trial.workload.distribution.removeprefix("uniform")),
     (("--duration",), lambda trial: f"{round(trial.duration / 1e9, 2):g} s of load"),
     (("--fault", "--nemesis"), lambda trial: faults_text(trial).removeprefix("none")),
 )
@@ -79,7 +81,7 @@ def untyped_line(result: SweepResult, groups: Sequence[Group]) -> str:
     own_servers = any(each.connect is not None or each.workload.script for each in specs)
     texts = ({*map(text, specs)} for options, text in CONDITIONS if typed.isdisjoint(options) and not own_servers)
     shared = [text for each in texts if len(each) == 1 for text in each if text]
-    return "; ".join(filter(None, [_basis(groups), ", ".join(shared)])) + "."
+    return "; ".join(filter(None, [_basis(groups), ", ".join(shared), *_regions(specs, typed)])) + "."
 
 
 def _basis(groups: Sequence[Group]) -> str:

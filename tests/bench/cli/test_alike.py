@@ -136,7 +136,7 @@ def test_the_servers_regions_are_a_setting_whose_latency_follows_from_the_table(
     places = {"network": island, "client_regions": "east", "leader_region": "west"}
     swept = bench.run_sweep("raft", grid, out=tmp_path / "out", write_share=1, **places, **QUICK)
     assert sorted(swept.frame().groupby("server_regions").p50_s.median()) == pytest.approx([0.02, 0.04], abs=0.002)
-    assert "Choose server regions west+west+island" in answer(swept)
+    assert "a trade: with server regions west+west+island instead of west+east+island" in answer(swept)
 
 
 def test_the_answer_says_that_leaders_were_in_different_regions(island: Path, tmp_path: Path) -> None:
@@ -220,4 +220,5 @@ def test_a_leader_that_serves_no_request_is_not_compared(island: Path, tmp_path:
 
 def test_placements_that_differ_name_their_cells(tmp_path: Path) -> None:
     text = printed(f"sweep raft nodes=1,3 --network ec2-2013 --runtime sim --seeds 1 --jobs 1 --out {tmp_path}")
-    assert "For nodes 1: Regions of the servers: n1 in VA;" in text
+    assert "servers in VA or VA+OR+CA;" in text
+    assert "For nodes 1: Regions of the servers: n1 in VA;" in (tmp_path / "report.html").read_text()

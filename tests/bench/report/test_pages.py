@@ -77,7 +77,7 @@ def test_of_throughput_more_is_better(tmp_path: Path) -> None:
 
 def test_cells_that_cannot_be_told_apart_are_said_so(tmp_path: Path) -> None:
     told = answer(sweep(tmp_path, [0.1, 0.1001, 0.0999], spread=0.5))
-    assert "Equal: the choice between election timeout 50-100 ms, 150-300 ms and 500-1000 ms does not" in told
+    assert told.endswith("the outage and the throughput change by less than 5%.")
     told = answer(sweep(tmp_path, [0.1, 0.11, 0.8], spread=0.5))
     assert "Choose election timeout 50-100 ms" in told, "it is 10% ahead with every seed"
 
