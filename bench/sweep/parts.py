@@ -84,7 +84,11 @@ def stored_parts(
     stored = []
     for name, part in as_parts(given).items():
         without = {axis: left_out(part, axis) for axis in part.where if axis in declared}
+        # A heading such as "With 16 clients" would be wrong above the values of the command line.
+        widened = any(
+            not values and len(declared[axis]) > len(part.values_of(axis)) for axis, values in without.items()
+        )
         if name in declared.get(PART, ()) and PART not in part.where:
             without[PART] = tuple(each for each in declared[PART] if each != name)
-        stored.append(StoredPart(name, part.question, tuple(part.show), without))
+        stored.append(StoredPart(name, "" if widened else part.question, tuple(part.show), without))
     return tuple(stored)

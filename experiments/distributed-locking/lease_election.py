@@ -12,16 +12,11 @@ from bench.errors import UsageError
 from bench.faults.notation import parse_fault
 from bench.network import Constant, Network
 from bench.run import run_trial
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.panels import lines
+from bench.sweep import Findings, Model, Sweep
 from bench.trial import Trial
 from bench.units import nanoseconds
 from bench.workload.spec import Call, Workload
 from protocols.locking.kubelease.config import JITTER
-
-DEFAULT = "15/10/2 s"
-"""The lease duration, renewal deadline and retry period of Kubernetes' own controllers."""
 
 
 def possible(lease_s: float, deadline_s: float, retry_s: float, candidates: int) -> bool:
@@ -62,43 +57,13 @@ def measured(lease_s: float, deadline_s: float, retry_s: float, candidates: int,
     return {"margin_s": (started - stopped) / 1e9, "takeover_s": started / 1e9 - cut_s}
 
 
-def conclude(result: SweepResult) -> Conclusion:
-    """The margin of client-go's defaults, or else of the tightest setting, and whether two leaders overlapped."""
-    df = result.complete()
-    if not len(df):
-        return Conclusion(answer="No trial was complete.")
-    df = df.assign(
-        times=[f"{row.lease_s:g}/{row.deadline_s:g}/{row.retry_s:g} s" for row in df.itertuples()],
-        least_s=df.groupby("cell")["margin_s"].transform("min"),
-        bound_s=df["lease_s"] - df["deadline_s"] - df["retry_s"],
-    )
-    least = df.groupby("times")["margin_s"].min()
-    tightest = least.idxmin()
-    times = DEFAULT if DEFAULT in least else tightest
-    setting = "client-go's default durations" if times == DEFAULT else times
-    bound_s = df[df["times"] == times]["bound_s"].iloc[0]
-    if least[times] < 0:
-        found = f"the next leader started up to {-least[times]:.1f} s before the old one stopped"
-    else:
-        certain = f"only {bound_s:.3g} s" if bound_s > 0 else "no time"
-        found = f"a leader that is cut off can count on {certain} to stop before the next one starts"
-    first = f"With {setting}, {found}."
-    overlap = f": with {tightest}, two leaders overlapped" * bool(least[tightest] < 0 <= least[times])
-    columns = {
-        "smallest margin": statistic("margin_s", "s", "min"),
-        "guaranteed margin": statistic("bound_s", "s", source="computed"),
-        "mean margin": statistic("margin_s", "s", "mean"),
-        "from the cut to the next leader": statistic("takeover_s", "s", "mean"),
-    }
-    heading = "lease/deadline/retry period" + ", candidates" * (df["candidates"].nunique() > 1)
-    panel = lines(df.assign(line="smallest simulated"), "retry_s", "least_s", by="line", model="bound_s",
-                  from_zero=False, title="From one leader's stop to the next one's start", x_label="retry period [s]",
-                  y_label="gap between two leaders [s]")  # fmt: skip
-    return Conclusion(
-        answer=f"{first} Keep the retry period plus the renewal deadline below the lease duration{overlap}.",
-        table=compared(df, ["times", "candidates"], columns, heading=heading),
-        panels=[panel],
-    )
+def lead(found: Findings) -> str:
+    """The smallest margin with the durations of Kubernetes' own controllers, and the trials with two leaders."""
+    default, trials = found.trials(lease_s=15, deadline_s=10, retry_s=2), found.trials()
+    overlapping = trials[trials["margin_s"] < 0]["retry_s"]
+    two = f", and two leaders overlapped from a retry period of {overlapping.min():g} s on" * bool(len(overlapping))
+    least_s = default["margin_s"].min()
+    return f"With client-go's defaults, a leader that was cut off had as little as {least_s:.2g} s to stop{two}."
 
 
 sweep = Sweep(
@@ -117,7 +82,13 @@ sweep = Sweep(
         "this long after the last renewal, so a longer period leaves a smaller margin.",
         "candidates": "Number of replicas that wait to take over. With more, one of them is likely to try earlier.",
     },
-    conclude=conclude,
+    show=["margin_s", "takeover_s"],
+    titles={"margin_s": "time to stop", "takeover_s": "from the cut to the next leader"},
+    maximised=["margin_s"],
+    expected=[Model("guaranteed", "margin_s", lambda lease_s, deadline_s, retry_s: lease_s - deadline_s - retry_s)],
+    lead=lead,
+    plots=[{"x": "retry_s", "y": "margin_s", "title": "From one leader's stop to the next one's start"}],
+    stated=["Keep the retry period plus the renewal deadline below the lease duration."],
 )
 
 if __name__ == "__main__":

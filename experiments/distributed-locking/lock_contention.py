@@ -15,15 +15,11 @@ from bench.durations import FromFile
 from bench.history import OK
 from bench.history.readers.columns import operations_of
 from bench.network import Lognormal, Network
-from bench.results.answer import shown
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import contenders
+from bench.sweep import Findings, Part, Sweep
 from bench.sweep.lockless import WAYS as LOCKLESS
-from bench.sweep.panels import lines, pairs
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
-from bench.units import nanoseconds, plural
+from bench.units import nanoseconds
 from bench.workload.spec import Workload
 
 WAYS: dict[str, tuple[str, dict[str, Any]]] = {
@@ -31,7 +27,6 @@ WAYS: dict[str, tuple[str, dict[str, Any]]] = {
     "redlock": ("redlock", {}),
     **{way: ("lockless", {"way": way}) for way in (*LOCKLESS, "leased-writer")},
 }
-NAMES = {"cas": "compare-and-set", "single-writer": "single writer", "leased-writer": "single writer with a lease"}
 
 
 def trial(way: str, clients: int, work_s: float, poll_s: float = 0.005) -> Trial:
@@ -63,55 +58,15 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     }
 
 
-def conclude(result: SweepResult) -> Conclusion:
+def lead(found: Findings) -> str:
     """The ways at the highest contention."""
-    df = result.complete()
-    if not len(df):
-        return Conclusion(answer="No trial was complete.")
-    df = df.assign(general=~df["way"].isin(("idempotent", "merge")), way=df["way"].replace(NAMES))
-    if df["poll_s"].nunique() > 1:
-        polled = df["way"] + df["poll_s"].map(lambda poll_s: f", polled every {poll_s * 1e3:g} ms")
-        df = df.assign(way=polled.where(df["way"].isin(("lock", "redlock")), df["way"]))
-    most = df["clients"].max()
-    busiest = df[df["clients"] == most]
-    longest = busiest[busiest["work_s"] == busiest["work_s"].max()]
-    rates = longest.groupby("way")["throughput_ops_s"].median()
-    best, general = rates.idxmax(), rates[longest[longest["general"]]["way"].unique()]
-    load = f"{plural(int(most), 'client')} on one key{' and the longest work' * (len(longest) < len(busiest))}"
-    answer = contenders(longest, "way", "throughput_ops_s", highest=True).claim(
-        f"With {load}, the fastest way tried is '{best}', at {shown(rates[best])} updates per second.",
-        f"the fastest way with {load} ({shown(rates[best])} updates per second)",
-        repr,
+    lock, cas, writer, merge = (
+        found.of("throughput", way=way, clients=16) for way in ("lock", "cas", "single-writer", "merge")
     )
-    if len(general) and best not in general:
-        otherwise = "updates are not idempotent and cannot be merged"
-        answer += " " + contenders(longest[longest["general"]], "way", "throughput_ops_s", highest=True).claim(
-            f"If {otherwise}, it is '{general.idxmax()}', at {shown(general.max())}.",
-            f"the fastest if {otherwise} ({shown(general.max())})",
-            repr,
-        )
-    columns = {
-        "updates per second": statistic("throughput_ops_s"),
-        "runs of the work per update": statistic("work_an_update"),
-        "slowest update": statistic("longest_s", "s"),
-        "busiest client's share of the updates": statistic("busiest_share", "share"),
-    }
-    ends = {plural(int(count), "client"): count for count in (df["clients"].min(), most)}
-    rate = {name: df["throughput_ops_s"].where(df["clients"] == count) for name, count in ends.items()}
-    first = pairs(df.assign(**rate), "way", {name: name for name in ends}, log=True,
-                  title="Throughput with the fewest and the most clients",
-                  x_label="updates per second of one key")  # fmt: skip
-    panels = [
-        lines(df, "clients", y, by="way", log_x=True, log_y=True, title=title, x_label="clients on one key",
-              y_label=label)
-        for y, title, label in (
-            ("throughput_ops_s", "Throughput by contention", "updates per second"),
-            ("longest_s", "The longest wait", "slowest update [s]"),
-        )
-    ]  # fmt: skip
-    details = ["A lock's busiest client takes more the longer the others wait between polls (poll_s)."]
-    table = compared(busiest, ["way", "work_s", "runtime"], columns)
-    return Conclusion(answer=answer, table=table, details=details, panels=[first, *panels])
+    return (
+        f"With 16 clients on one key, updates reach {lock} with a lock, {cas} with compare-and-set, {writer} with a "
+        f"single writer, and {merge} if they can be merged."
+    )
 
 
 sweep = Sweep(
@@ -134,7 +89,29 @@ sweep = Sweep(
         "poll_s": "Interval at which a client asks again for a busy lock. A longer one lets the last holder take the "
         "lock again more often.",
     },
-    conclude=conclude,
+    titles={
+        "throughput_ops_s": "updates",
+        "work_an_update": "runs of the work per update",
+        "longest_s": "slowest update",
+        "busiest_share": "busiest client's share",
+    },
+    parts={
+        "most": Part(
+            "With 16 clients", ["throughput", "work_an_update", "longest_s", "busiest_share"], where={"clients": 16}
+        )
+    },
+    lead=lead,
+    plots=[
+        {
+            "kind": "bar",
+            "x": "way",
+            "y": "throughput",
+            "by": "clients",
+            "where": {"clients": [1, 16]},
+            "y_scale": "log",
+        },
+        {"x": "clients", "y": ["throughput", "longest_s"], "by": "way"},
+    ],
 )
 
 if __name__ == "__main__":

@@ -14,7 +14,6 @@ from bench.errors import UsageError
 from bench.run import run_trial
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.lockless import through_a_pause
-from bench.sweep.panels import lines
 from bench.theory.locks import lost_in_a_pause
 from bench.trial import Result
 from bench.trial.sessions import SLOW_LOG, scripted
@@ -65,17 +64,9 @@ def measured(lock_delay_s: float, resource: str, pause_s: float | str, seed: int
 
 
 def conclude(result: SweepResult) -> Conclusion:
-    """The limit of any delay, and the trials beside the formula."""
-    df = result.complete()
-    longest = max(0.001, *(Drawn(each, "pause").long for each in df["pause_s"].unique()))
-    panel = lines(df, "lock_delay_s", "lost", by="resource", model="model", scale=100.0, mean=True,
-                  title="Pauses that lose an update", x_label="lock-delay [s]",
-                  y_label="pauses that lose an update [%]")  # fmt: skip
-    return Conclusion(
-        answer="Without a fence, a pause that is long enough loses an update with any lock-delay.",
-        details=[through_a_pause(longest)],
-        panels=[panel],
-    )
+    """What the alternatives to a lock do in the longest pause."""
+    longest = max(0.001, *(Drawn(each, "pause").long for each in result.complete()["pause_s"].unique()))
+    return Conclusion(answer="", details=[through_a_pause(longest)])
 
 
 sweep = Sweep(
@@ -101,6 +92,8 @@ sweep = Sweep(
         "pause_s": "Mean length of a holder's pause. The lengths are exponentially distributed, unless they come from "
         "a file.",
     },
+    plots=[{"x": "lock_delay_s", "y": ["lost", "model"], "by": "resource"}],
+    stated=["Without a fence, a pause that is long enough loses an update with any lock-delay."],
     conclude=conclude,
 )
 

@@ -10,10 +10,8 @@ from __future__ import annotations
 from typing import Any
 
 from bench.run import run_trial
-from bench.sweep import Conclusion, Sweep, SweepResult, Threshold
-from bench.sweep.comparisons import compared, statistic
+from bench.sweep import Findings, Sweep, Threshold
 from bench.sweep.lockless import WAYS as LOCKLESS
-from bench.sweep.panels import tables
 from bench.trial.sessions import scripted
 from bench.units import listed
 
@@ -30,12 +28,7 @@ NAMES = {
     "replicated": "an up-to-date replica",
     "quiet": "a wait of one TTL",
     "fenced": "a fence",
-    "cas": "compare-and-set",
-    "single-writer": "a single writer",
-    "idempotent": "idempotent updates",
-    "merge": "merged updates",
 }
-FIGURES = {"double holds": "double_holds", "updates lost": "lost"}
 
 
 def measured(way: str, seed: int) -> dict[str, float | None]:
@@ -49,27 +42,12 @@ def measured(way: str, seed: int) -> dict[str, float | None]:
     }
 
 
-def conclude(result: SweepResult) -> Conclusion:
-    """How each way ended."""
-    df = result.complete()
-    if not len(df):
-        return Conclusion(answer="No trial was complete.")
-    df = df.assign(way=df["way"].map(NAMES))
-    lost = df.groupby("way", sort=False)["lost"].max()
-    losing, safe = list(lost.index[lost > 0]), list(lost.index[lost == 0])
-    if set(lockless := [NAMES[way] for way in LOCKLESS]) <= set(safe):
-        safe = [*(name for name in safe if name not in lockless), "the alternatives to a lock"]
-    told = [f"The failover lost an update with {listed(losing)}."] * bool(losing)
-    if safe:
-        told.append(f"If the old primary is dead and not cut off, each of these loses nothing: {listed(safe)}.")
-    columns = {name: statistic(column, how="max") for name, column in FIGURES.items()}
-    table = compared(df, "way", columns, heading="failover with")
-    long = df.rename(columns={column: name for name, column in FIGURES.items()}).melt(
-        [column for column in df if column not in FIGURES.values()], list(FIGURES), "harm"
-    )
-    counts = {"count after one failover": lambda rows: rows["value"].max()}
-    panel = tables(long, "way", "harm", counts, title="After the failover", y_label="failover with", harm=True)
-    return Conclusion(answer=" ".join(told), table=table, panels=[panel])
+def lead(found: Findings) -> str:
+    """Which locks lose an update."""
+    locks = found.every("lost", way=list(NAMES))
+    losing, safe = ([NAMES[each.point["way"]] for each in locks if bool(each.value) == lost] for lost in (True, False))
+    found.require(bool(losing and safe))
+    return f"The failover lost an update with {listed(losing)}, which each of these prevents: {listed(safe)}."
 
 
 sweep = Sweep(
@@ -86,7 +64,11 @@ sweep = Sweep(
         "that grants nothing for one TTL (quiet) or whose resource checks tokens (fenced). The ways without a lock "
         "are cas (compare-and-set), single-writer, idempotent and merge.",
     },
-    conclude=conclude,
+    show=["double_holds", "lost"],
+    titles={"lost": "updates lost"},
+    lead=lead,
+    plots=[{"kind": "bar", "x": "way", "y": ["double_holds", "lost"], "title": "After one failover"}],
+    stated=["The old primary is dead, and not only cut off."],
 )
 
 if __name__ == "__main__":

@@ -21,7 +21,6 @@ from bench.network.latency import parse_latency, sampler
 from bench.run import run_trial
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.lockless import through_a_pause
-from bench.sweep.panels import lines
 from bench.theory.locks import lost_in_a_pause
 from bench.trial import Result, Trial
 from bench.units import nanoseconds
@@ -126,25 +125,8 @@ def measured(
 
 
 def conclude(result: SweepResult) -> Conclusion:
-    """What the choice assumes, and how well the formula behind it fits the trials."""
-    df = result.complete()
-    cells = df.groupby("cell")[["lost", "model"]].mean()
-    apart = (cells["lost"] - cells["model"]).abs().max()
-    renewals = df["renewals"].nunique() > 1
-    axis, label = ("renewals", "renewals in a time to live") if renewals else ("ttl_s", "time to live [s]")
-    df = df.assign(line=df["pauses"] + df["ttl_s"].map(", TTL {:g} s".format) if renewals else df["pauses"])
-    panel = lines(df, axis, "lost", by="line", model="model", scale=100.0, log_x=not renewals, mean=True,
-                  title="Pauses that cost the holder its lock", x_label=label,
-                  y_label="pauses that cost the lock [%]")  # fmt: skip
-    return Conclusion(
-        answer="This assumes renewal; without it, the TTL must exceed the longest job plus the longest pause.",
-        details=[
-            "No time to live makes this impossible: where a double hold loses data, the resource has to check tokens.",
-            f"The double holds per day are computed. Trials and formula differ by at most {100 * apart:.1f} points.",
-            through_a_pause(df["ttl_s"].max()),
-        ],
-        panels=[panel],
-    )
+    """What the alternatives to a lock do in a pause as long as the longest TTL."""
+    return Conclusion(answer="", details=[through_a_pause(result.complete()["ttl_s"].max())])
 
 
 sweep = Sweep(
@@ -168,6 +150,8 @@ sweep = Sweep(
     want="allow double_holds, of_allowed_share <= 100%, then free_s",
     show=("double_a_day",),
     titles={
+        "lost": "pauses that cost the lock",
+        "model": "predicted",
         "of_allowed_share": "share of the allowed double holds",
         "free_s": "wait for a dead holder",
         "double_a_day": "number of double holds per day",
@@ -186,6 +170,13 @@ sweep = Sweep(
         "holders": "Number of holders in a trial, each with its own lock and one pause or crash. More holders give "
         "more exact shares.",
     },
+    plots=[{"x": "ttl_s", "y": ["lost", "model"], "by": "pauses"}],
+    shares=("lost", "model"),
+    stated=["This assumes renewal. Without it, the TTL must exceed the longest job plus the longest pause."],
+    biases=[
+        "No time to live makes a double hold impossible. Where one loses data, the resource has to check tokens.",
+        "The double holds per day are computed by the formula that the first plot shows beside the trials.",
+    ],
     conclude=conclude,
 )
 

@@ -6,23 +6,16 @@ to live, renewing it; the second waits for it. Then one fault hits the holder or
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from bench.faults.notation import parse_fault
-from bench.results.answer import Metric, words
-from bench.sweep import Conclusion, Panel, Sweep, SweepResult
-from bench.sweep.comparisons import Column, compared, statistic
+from bench.sweep import Conclusion, Findings, Part, Sweep, SweepResult
 from bench.sweep.lockless import through_a_pause
-from bench.sweep.subsets import only
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
-from bench.units import listed, nanoseconds, plural
+from bench.units import listed, nanoseconds
 from bench.workload.script import parse_call
 from bench.workload.spec import Workload
-
-if TYPE_CHECKING:
-    import pandas as pd
-    from matplotlib.figure import Figure
 
 TTL_S = 2.0
 WORK_S = 5.0
@@ -108,62 +101,19 @@ def measured(result: Result, record: RunRecord) -> dict[str, float | None]:
     }
 
 
-def _faults(metric: str) -> Column:
-    """The faults under which the metric was above 0."""
-
-    def cell(rows: pd.DataFrame) -> Metric:
-        return words(", ".join(rows[rows[metric] > 0]["fault"].unique()) or ("none" if len(rows) else "-"))
-
-    return cell
-
-
-def outcomes(df: pd.DataFrame) -> Figure:
-    """The worst outcome of each lock under each fault that was tried."""
-    from matplotlib.figure import Figure
-
-    from bench.report.drawings.theme import WIDTH
-    from bench.report.plotting.style import style
-
-    locks, faults = list(df["lock"].unique()), [fault for fault in FAULTS if fault in set(df["fault"])]
-    worst = df.assign(rank=df["two_holders"].mask(df["fence"] & (df["lost"] > 0), 2)).groupby(["lock", "fault"])["rank"]
-    kinds = (("one holder", "o", 7), ("two holders", "s", 1), ("update lost despite a fence", "X", 3))
-    with style() as palette:
-        figure = Figure(figsize=(WIDTH, 1.7 + 0.24 * len(locks)))
-        axes = figure.subplots()
-        for rank, (label, marker, colour) in enumerate(kinds):
-            cells = worst.max().reset_index().query(f"rank == {rank}")
-            x, y = cells["fault"].map(faults.index), cells["lock"].map(locks.index)
-            axes.scatter(x, y, s=70 if rank else 20, marker=marker, color=palette[colour], label=label)
-        axes.set_xticks(range(len(faults)), faults, rotation=35, ha="right", rotation_mode="anchor")
-        axes.set_yticks(range(len(locks)), locks)
-        axes.set(xlabel="fault", ylabel="lock", xlim=(-0.5, len(faults) - 0.5), ylim=(len(locks) - 0.5, -0.5))
-        figure.legend(loc="outside upper left", ncols=3, handletextpad=0.2, columnspacing=1.2)
-    return figure
-
-
-def conclude(result: SweepResult) -> Conclusion:
+def lead(found: Findings) -> str:
     """Where updates were lost."""
-    df = result.complete()
-    if not len(df):
-        return Conclusion(answer="No trial was complete.")
-    df = df.sort_values("cell")
-    sentences, details = [], []
-    for fence, rows in df.groupby("fence"):
-        how = "With a fence" if fence else "Without a fence"
-        losing = rows[rows["lost"] > 0]
-        locks = list(losing["lock"].unique())
-        where = f", with {listed(locks)}" if 0 < len(locks) <= 3 < df["lock"].nunique() else ""
-        sentences.append(f"{how}, {len(losing)} of {plural(len(rows), 'trial')} lost an update{where}.")
-        for lock, lost in losing.groupby("lock"):
-            details.append(f"{how}, {lock} lost an update: {', '.join(lost['fault'].unique())}.")
-    columns = {
-        "two holders after": _faults("two_holders"),
-        "update lost despite a fence after": only(_faults("lost"), fence=True),
-        "a killed holder blocks for": only(statistic("free_after_s", "s"), fault="holder-killed"),
-    }
-    panel = Panel("Holders by lock and fault", "A combination without a mark was not tried.", lambda: outcomes(df))
-    table = compared(df, "lock", columns)
-    return Conclusion(answer=" ".join(sentences), table=table, details=[*details, through_a_pause(3.5)], panels=[panel])
+    plain, fenced = (found.trials(fence=each) for each in (False, True))
+    despite = listed(list(fenced[fenced["lost"] > 0]["lock"].unique()))
+    return (
+        f"Without a fence {plain['lost'].sum():.0f} of {len(plain)} trials lost an update, and with one "
+        f"{fenced['lost'].sum():.0f} of {len(fenced)}{f' ({despite})' * bool(despite)}."
+    )
+
+
+def conclude(_: SweepResult) -> Conclusion:
+    """What the alternatives to a lock do in the same pause."""
+    return Conclusion(answer="", details=[through_a_pause(3.5)])
 
 
 sweep = Sweep(
@@ -186,6 +136,24 @@ sweep = Sweep(
         "they share restarts or has its clock jump.",
         "fence": "Whether the resource refuses reads and writes whose token is older than one that it has seen.",
     },
+    titles={"two_holders": "two holders", "lost": "update lost", "free_after_s": "the lock is free after"},
+    parts={
+        "paused": Part("The holder is paused", ["two_holders", "lost"], where={"fault": "holder-paused"}),
+        "killed": Part("The holder is killed", ["free_after_s"], where={"fault": "holder-killed"}),
+    },
+    conditions=["fence"],
+    lead=lead,
+    plots=[
+        {"kind": "heat", "x": "fault", "by": "lock", "y": "two_holders", "where": {"fence": False}},
+        {
+            "kind": "heat",
+            "x": "fault",
+            "by": "lock",
+            "y": "lost",
+            "where": {"fence": True},
+            "title": "Lost despite a fence",
+        },
+    ],
     conclude=conclude,
     biases=("Each cell is one schedule: that it ends with one holder does not show that every schedule does.",),
 )

@@ -14,12 +14,10 @@ from typing import TYPE_CHECKING
 from bench.faults.notation import parse_fault
 from bench.network import Constant, Network
 from bench.run import run_trial
-from bench.sweep import Conclusion, Panel, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
+from bench.sweep import Conclusion, Findings, Panel, Sweep, SweepResult
 from bench.sweep.lockless import without_a_lock
-from bench.sweep.panels import tables
 from bench.trial import Trial
-from bench.units import nanoseconds, plural
+from bench.units import nanoseconds
 from bench.workload.script import parse_call
 from bench.workload.spec import Workload
 
@@ -94,33 +92,18 @@ def timelines(cells: list[tuple[str, bool]]) -> Figure:
     return figure
 
 
-def conclude(result: SweepResult) -> Conclusion:
+def lead(found: Findings) -> str:
     """What the fence changes."""
-    df = result.complete()
-    if not len(df):
-        return Conclusion(answer="No trial was complete.")
-    df = df.drop_duplicates("cell")  # a schedule does not depend on the seed
-    told = [
-        f"{'With' if fence else 'Without'} a fence, {int(rows['lost'].sum())} of {plural(len(rows), 'schedule')} lost "
-        "an update."
-        for fence, rows in df.groupby("fence")
-    ]
-    values = {"two holders": "two_holders", "writes refused": "refused", "updates lost": "lost"}
-    df = df.assign(resource=df["fence"].map({False: "no fence", True: "fence"}))
-    table = compared(
-        df,
-        ["schedule", "resource"],
-        {name: statistic(column) for name, column in {"writes after expiry": "after_the_hold", **values}.items()},
-    )
-    panel = tables(
-        df, "schedule", "resource",
-        {name: lambda rows, column=column: rows[column].median() for name, column in values.items()},
-        title="Redlock's three schedules", x_label="the resource", y_label="what goes wrong", harm=True,
-    )  # fmt: skip
-    cells = [(str(row.schedule), bool(row.fence)) for row in df.itertuples()]
+    plain, fenced = ([each.value for each in found.every("lost", fence=fence)] for fence in (False, True))
+    return f"Without a fence {sum(plain):g} of {len(plain)} schedules lost an update, and with one {sum(fenced):g}."
+
+
+def conclude(result: SweepResult) -> Conclusion:
+    """The timelines, and what each schedule does without a lock."""
+    cells = [(each["schedule"], each["fence"]) for each in result.description.points]
     drawn = Panel("Holds and writes", "A write is drawn when it reaches the resource.", lambda: timelines(cells))
-    details = [without_a_lock(trial(name, False), f"in the schedule '{name}'") for name in df["schedule"].unique()]
-    return Conclusion(answer=" ".join(told), table=table, details=details, panels=[drawn, panel])
+    details = [without_a_lock(trial(name, False), f"in the schedule '{name}'") for name in dict(cells)]
+    return Conclusion(answer="", details=details, panels=[drawn])
 
 
 sweep = Sweep(
@@ -136,6 +119,9 @@ sweep = Sweep(
         "without its keys (restart), or the first client stalls before its write until its lock has expired (pause).",
         "fence": "Whether the resource refuses reads and writes whose token is older than one that it has seen.",
     },
+    show=["after_the_hold", "two_holders", "refused", "lost"],
+    titles={"after_the_hold": "writes after expiry", "refused": "writes refused", "lost": "updates lost"},
+    lead=lead,
     conclude=conclude,
 )
 

@@ -14,17 +14,14 @@ from bench.errors import UsageError
 from bench.run import run_trial
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.lockless import through_a_pause
-from bench.sweep.panels import lines
 from bench.theory.locks import lost_in_a_pause
 from bench.trial import Result
 from bench.trial.record import RunRecord
 from bench.trial.sessions import SLOW_LOG, scripted, times
-from bench.units import listed
 
 HOLDERS = 20
 START_S = 3.0
 """By then every holder has its lock."""
-NAMES = {"zkrecipes": "ZooKeeper's recipe", "etcdlock": "etcd's lock", "chubby": "Chubby's lock"}
 
 
 def possible(session_s: float, pause_s: float | str, **_: object) -> bool:
@@ -71,24 +68,8 @@ def measured(service: str, session_s: float, pause_s: float | str, seed: int) ->
 
 
 def conclude(result: SweepResult) -> Conclusion:
-    """What the choice assumes, and the trials beside the formula."""
-    df = result.complete()
-    drawn = [Drawn(each, "pause") for each in df["pause_s"].unique()]
-    pauses = listed([each.label + " on average" * (each.measured is None) for each in drawn])
-    named = df.assign(service=df["service"].map(NAMES))
-    panels = [
-        lines(named, "session_s", column, by="service", model=model, scale=100.0, log_x=True, mean=True, title=title,
-              x_label="session timeout [s]", y_label=f"{sweep.titles[column]} [%]")
-        for column, model, title in (
-            ("lost", "model", "Pauses that cost the holder its lock"),
-            ("lost_in_failover", "", "Sessions lost when the service's leader dies"),
-        )
-    ]  # fmt: skip
-    return Conclusion(
-        answer=f"This assumes pauses of {pauses}, and a keep-alive every third of the timeout.",
-        details=[through_a_pause(df["session_s"].max())],
-        panels=panels,
-    )
+    """What the alternatives to a lock do in a pause as long as the longest timeout."""
+    return Conclusion(answer="", details=[through_a_pause(result.complete()["session_s"].max())])
 
 
 sweep = Sweep(
@@ -119,6 +100,10 @@ sweep = Sweep(
         "pause_s": "Mean length of a holder's pause. The lengths are exponentially distributed, unless they come from "
         "a file.",
     },
+    plots=[
+        {"x": "session_s", "y": metric, "by": "service"} for metric in ("lost", "lost_in_failover")
+    ],
+    stated=["Holders send a keep-alive every third of the timeout."],
     conclude=conclude,
 )
 

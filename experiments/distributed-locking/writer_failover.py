@@ -16,18 +16,14 @@ from random import Random
 from typing import Any
 
 import numpy as np
-import pandas as pd
 
 from bench.errors import UsageError
 from bench.history import OK
-from bench.results.answer import Comparison, shown
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, share_of, statistic
-from bench.sweep.panels import tables
+from bench.sweep import Findings, Part, Sweep
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
 from bench.trial.sessions import scripted
-from bench.units import listed, nanoseconds
+from bench.units import nanoseconds
 from protocols.locking.lockless.lease import RENEWALS
 
 EVERY_S, WORK_S, CLIENTS = 0.05, 0.02, 4
@@ -65,60 +61,14 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     }
 
 
-def _outage(df: pd.DataFrame) -> Conclusion:
-    gaps = df[df["fault"] != "store-crash"].groupby("lease_s")["gap_s"].max()
-    leases = [*gaps.index[gaps.index > 0][:1], *gaps.index[gaps.index == 0]]
-    told = [
-        shown(gaps[lease_s], "s") + (f" with a lease of {lease_s:g} s" if lease_s else " without a successor")
-        for lease_s in leases
-    ]
-    values = {"longest time without an acknowledged update [s]": lambda rows: rows["gap_s"].max()}
-    named = df.assign(lease=[f"{lease_s:g} s" if lease_s else "no successor" for lease_s in df["lease_s"]])
-    panel = tables(named, "fault", "lease", values, title="Outage", x_label="lease of the writer")
-    answer = f"The longest outage after a fault of the writer was {listed(told)}." if told else ""
-    return Conclusion(answer=answer, panels=[panel])
-
-
-def _harm(df: pd.DataFrame) -> Conclusion:
-    told, panels = [], []
-    for fence, rows in df.groupby("fence"):
-        setting = "with the fence" if fence else "without the fence"
-        told.append(f"{'some' if rows['lost'].any() else 'none'} were lost {setting}")
-        values = {f"updates lost per trial, {setting}": lambda cell: cell["lost"].mean()}
-        panels.append(tables(rows, "fault", "clients", values, title=setting.capitalize(), harm=True))
-    return Conclusion(answer=f"Of the acknowledged updates, {listed(told)}.", panels=panels)
-
-
-def _table(df: pd.DataFrame) -> Comparison:
-    """Both parts by lease and fence; each part has the trial's default for the axis of the other."""
-    outage, store = df["part"] == "outage", df["fault"] == "store-crash"
-    leases, fences = df["lease_s"].where(outage, 0.5), df["fence"].where(~outage, True)
-    each = df.assign(
-        writer=[
-            f"lease of {lease_s:g} s, {'fence' if fence else 'no fence'}" if lease_s else "no successor"
-            for lease_s, fence in zip(leases, fences, strict=True)
-        ],
-        writer_s=df["gap_s"].where(outage & ~store),
-        store_s=df["gap_s"].where(outage & store),
-        lost=df["lost"].where(~outage),
+def lead(found: Findings) -> str:
+    """The outage with and without a successor, and the harm with and without the fence."""
+    leased, alone = (max(found.every("gap_s", fault=list(FAULTS[:-1]), lease_s=each)) for each in (0.5, 0))
+    fenced, plain = (found.trials(part="harm", fence=each)["lost"].sum() for each in (True, False))
+    return (
+        f"A successor with a lease of 0.5 s cuts the outage from {alone} to {leased}, and the trials lost {plain:g} "
+        f"updates without the fence and {fenced:g} with it."
     )
-    columns = {
-        "longest outage, writer fails": statistic("writer_s", "s", "max"),
-        "longest outage, store fails": statistic("store_s", "s", "max"),
-        "trials that lost updates": share_of("lost"),
-    }
-    return compared(each, ["writer", "down_s", "runtime"], columns)
-
-
-def conclude(result: SweepResult) -> Conclusion:
-    """The outage by lease, and the harm with and without the fence."""
-    df = result.complete("gap_s")
-    if df.empty:
-        return Conclusion(answer="No trial was complete.")
-    parts = [(_outage if part == "outage" else _harm)(rows) for part, rows in df.groupby("part", sort=False)]
-    told = [*(part.answer for part in parts if part.answer), "A successor does not help while the store is down."]
-    panels = [each for part in parts for each in part.panels]
-    return Conclusion(answer=" ".join(told[:2]), table=_table(df), details=told[2:], panels=panels)
 
 
 sweep = Sweep(
@@ -132,7 +82,6 @@ sweep = Sweep(
         "fence": [True, False],
         "clients": list(BEHAVIOURS),
     },
-    parts={"outage": ("lease_s",), "harm": ("fence", "clients")},
     named=("fault", "clients"),
     where=lambda fault, lease_s=0.5, **_: bool(lease_s) or fault != "store-crash",  # the same as "crash" there
     trial=trial,
@@ -151,7 +100,16 @@ sweep = Sweep(
         "clients": "Clients retry until they are answered, or give-up after 0.3 s. With give-up-then-idle, their "
         "updates also stop before the old writer returns, so nothing repairs its late write.",
     },
-    conclude=conclude,
+    parts={
+        "outage": Part("The longest time without an update", ["gap_s"], ["lease_s"]),
+        "harm": Part("Without the fence", ["lost"], ["fence", "clients"], {"fence": False}),
+    },
+    titles={"gap_s": "outage", "lost": "updates lost"},
+    lead=lead,
+    plots=[
+        {"kind": "heat", "x": "lease_s", "by": "fault", "y": "gap_s", "where": {"part": "outage"}},
+        {"kind": "heat", "x": "clients", "by": "fault", "y": "lost", "where": {"part": "harm"}, "statistic": "mean"},
+    ],
     biases=("The successor is running already and has no state to load. One server is both store and lease service.",),
 )
 

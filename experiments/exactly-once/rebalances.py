@@ -66,10 +66,10 @@ def measure(result: Result, record: RunRecord) -> dict[str, float]:
 
     found = {"skipped": of("skipped", *itertools.chain(*GROUPS.values()))}
     for (failure, protocol), (failing, healthy) in GROUPS.items():
-        found[f"{protocol}.{failure}.stall_s"] = of("stall_s", failing)
-        found[f"{protocol}.{failure}.healthy_stall_s"] = of("stall_s", healthy)
-        found[f"{protocol}.{failure}.repeated"] = of("repeated", failing, healthy)
-        found[f"{protocol}.{failure}.failed_commits"] = of("failed_commits", failing, healthy)
+        found[f"{protocol}_{failure}_stall_s"] = of("stall_s", failing)
+        found[f"{protocol}_{failure}_healthy_stall_s"] = of("stall_s", healthy)
+        found[f"{protocol}_{failure}_repeated"] = of("repeated", failing, healthy)
+        found[f"{protocol}_{failure}_failed_commits"] = of("failed_commits", failing, healthy)
     return found
 
 
@@ -80,7 +80,7 @@ def _allowed(session_timeout_s: float, max_poll_interval_s: float, **others: flo
 
 def columns(failure: str, *metrics: str) -> list[str]:
     """The names of these metrics of one failure, under each protocol."""
-    return [f"{protocol}.{failure}.{metric}" for metric in metrics for protocol in PROTOCOLS]
+    return [f"{protocol}_{failure}_{metric}" for metric in metrics for protocol in PROTOCOLS]
 
 
 def lead(found: Findings) -> str:
@@ -117,9 +117,9 @@ sweep = Sweep(
         "max_poll_records": "Largest number of records that a consumer processes between two polls.",
         "slow_s": "Time that the slow consumer takes per record.",
     },
-    metric="classic.killed.stall_s",
+    metric="classic_killed_stall_s",
     titles={
-        f"{protocol}.{failure}.{metric}": f"{title}, {PROTOCOLS[protocol]}"
+        f"{protocol}_{failure}_{metric}": f"{title}, {PROTOCOLS[protocol]}"
         for failure, protocol in GROUPS
         for metric, title in METRICS.items()
     },

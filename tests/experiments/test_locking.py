@@ -76,8 +76,9 @@ def test_both_locks_poll_at_the_same_interval() -> None:
 def test_a_successor_ends_the_outage_and_needs_the_fence() -> None:
     name = "distributed-locking/writer_failover"
     result = small.run(name, "fault=stall", "lease_s=0,0.5", "clients=give-up-then-idle", "down_s=3")
-    answer = small.concluded(name, result).answer
-    assert "some were lost without the fence and none were lost with the fence" in answer
+    small.concluded(name, result)
+    fenced, plain = result.complete().query("part == 'harm'")["lost"]
+    assert fenced == 0 < plain
     alone, succeeded = result.complete().query("part == 'outage'")["gap_s"]
     assert succeeded < 0.6 < 3 < alone
 
@@ -135,14 +136,6 @@ def test_each_allowance_gets_its_own_time_to_live() -> None:
     assert found.ruling is not None
     ttls = {each.leader["allowed_a_day"]: each.leader["ttl_s"] for each in found.ruling.decisions if each.leader}
     assert ttls == {0.1: 5, 1000: 1}
-
-
-@pytest.mark.long
-@pytest.mark.parametrize("override", ["ttl_s=1", "ttl_s=5", "renewals=2,3"])
-def test_advice_on_a_time_to_live_says_that_it_assumes_renewal(override: str) -> None:
-    name = "distributed-locking/lock_ttl"
-    result = small.run(name, "pauses=2s", "holders=2", *["ttl_s=3"] * ("ttl_s" not in override), override)
-    assert "assumes renewal" in small.concluded(name, result).answer
 
 
 def test_a_trial_without_its_server_has_no_value_of_the_scripts_metric() -> None:

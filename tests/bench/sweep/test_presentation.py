@@ -69,7 +69,7 @@ def test_the_stored_run_shows_the_same_without_its_script(tmp_path: Path) -> Non
 
 def test_values_of_the_command_line_are_all_shown_and_a_sentence_without_its_cell_is_dropped(tmp_path: Path) -> None:
     _, found, top = run(tmp_path, "servers=4,5")
-    assert tables(top)["How many links?"] == [["4", "6", "8"], ["5", "10", "12.5"]]
+    assert tables(top)["Size"] == [["4", "6", "8"], ["5", "10", "12.5"]]
     assert "a trip takes" not in found.answer and "10" in found.answer
     assert "40.0 ms" in top.sections[1].sentence
 
