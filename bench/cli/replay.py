@@ -18,8 +18,8 @@ RUN is the folder of a run, its result.json, or part of its name in runs/. Says 
 of the run itself (so 1 for a violation), or with 70 if the two runs differ. If that is because your protocol is not
 deterministic, it names the first step that differs and ends with 2.
 
-With --trial, RUN is a sweep and KEY names one of its trials. The sweep's report has this command for every trial that
-is invalid, void or harmful, or had not recovered when the load ended.
+With --trial, RUN is a sweep or a study, and KEY names one of its trials. Its report has this command for every
+trial that is invalid, void or harmful, or had not recovered when the load ended.
 
 With --page the run is also written as a page that plays it: servers with their roles, terms and logs, and messages in
 flight. You can play, step and seek. It needs nothing but a browser. RUN may also be a script of bench shrink.
@@ -133,8 +133,8 @@ def trial_of_sweep(run: str, key: str) -> Recorded:
 
     folder = locate(run)
     files = RunFolder(folder)
-    if not folder.is_dir() or files.description() is None:
-        raise UsageError(f"--trial names a trial of a sweep, but {folder} has no sweep.json: leave out --trial")
+    if not folder.is_dir() or (files.description() is None and not (folder / "study.json").is_file()):
+        raise UsageError(f"--trial names a trial of a sweep or a study, but {folder} is neither: leave out --trial")
     row = row_with(key, files.rows(), lambda sitting: folder)  # also of those that earlier code ran
     if not row.result.protocol:
         raise UsageError(f"{files} holds values of a function, not trials: there is nothing to replay")

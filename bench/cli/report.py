@@ -27,7 +27,7 @@ or other code are never pooled.
 The report is one HTML file that needs no network. With --markdown there is report.md beside it, with its plots as PNG
 files in figures/, to be put into a README.
 
-Each row of a sweep's report leads to its trials. Up to 50 have a page there: flagged trials, and the median trial of
+Each row of a report leads to its trials. Up to 50 have a page there: flagged trials, and the median trial of
 each cell. --trial writes the page of any trial, with its logs in full. It replays a simulated trial to do so.
 
 If --out ends in .csv, .md or .tex, it gets the report's first table instead, with all its rows. The LaTeX needs the
@@ -94,7 +94,7 @@ def command(
     if out is not None and out.suffix.lower() == ".txt":
         if markdown:
             raise UsageError(f"--out {out} would get only the history: with --markdown, give a name that ends in .html")
-        click.echo(mirror.shown(_write_history(joined or load(source), key, out)))
+        click.echo(mirror.shown(_write_history(joined or with_trials(source), key, out)))
         return 0
     if key is not None:
         click.echo(mirror.shown(_write_trial(source, joined, key, out)))
@@ -241,16 +241,15 @@ def _write_trial(source: Path, joined: SweepResult | None, key: str, out: Path |
     """Write the page of one trial, by default into the folder of its sweep."""
     from ..errors import UsageError
     from ..report.render import write_page
-    from ..report.sources import load
     from ..report.trials import alone
     from ..results import mirror, single_runs
     from ..results.keys import KEY, row_with
     from ..run import run_trial
     from ..spec.command import command_of
 
-    if joined is None and not (source / "sweep.json").is_file():
-        raise UsageError(f"--trial names a trial of a sweep, but {source} has no sweep.json: leave out --trial")
-    result = joined or load(source)
+    if joined is None and not any((source / name).is_file() for name in mirror.DESCRIPTIONS):
+        raise UsageError(f"--trial names a trial of a sweep or a study, but {source} is neither: leave out --trial")
+    result = joined or with_trials(source)
     row = row_with(key, result.whole.rows, result.folder_of)
     folder = result.folder_of(row.sitting)
     target = out or folder / f"trial-{row.key[:KEY]}.html"
@@ -264,6 +263,18 @@ def _write_trial(source: Path, joined: SweepResult | None, key: str, out: Path |
     write_page(alone.page(result, row, replay, command_of), target)
     mirror.push(target)
     return target
+
+
+def with_trials(source: Path) -> SweepResult:
+    """The trials of a run, a sweep or a study."""
+    from ..report.sources import load
+
+    if not (source / "study.json").is_file():
+        return load(source)
+    from ..tune.as_sweep import Trials
+    from ..tune.outcome import StudyResult
+
+    return Trials.load(StudyResult.load(source), source).sweep
 
 
 def study_page(folder: Path) -> str:

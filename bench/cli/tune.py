@@ -55,7 +55,8 @@ With --bin, your own program is tuned, by arg.NAME and env.NAME as in bench swee
 
 The sampler fit fits curves to all trials so far, and proposes the next candidate from them. --candidates is the number
 of proposals, which may repeat a setting, and --seeds the number of trials of each. A live search makes 12 proposals and
-10 more per parameter, with one trial each. Its best setting then gets ten fresh trials.
+10 more per parameter, with one trial each, and up to twice as many if noise calls for a wide margin. Its best setting
+then gets ten fresh trials, or up to forty to prove a bound on a median.
 
 With the other samplers, a live candidate gets two trials, or up to four if they differ by over 10% or disagree about a
 constraint. The search bisects between the best candidate and the nearest better one that is ruled out, and finalists
@@ -65,9 +66,9 @@ A bound such as 1/month is estimated from your file of stalls. If at least five 
 event, they are counted. Otherwise, with over ten stalls, the rate is extrapolated with a Pareto tail. If none was long
 enough in a time T, the answer also gives the 95% upper bound, 3/T.
 
-The best candidates and the defaults are measured again on seeds that the search has not seen. The answer is
-decided, equal or undecided, and --decide adds trials until it is one of the first two. A study resumes when --out names
-its folder.
+The best candidates and the defaults are measured again on seeds that the search has not seen. If they fail, the next
+ones follow until --budget is spent. The answer is decided, equal or undecided, and --decide adds trials until it is one
+of the first two. A study resumes when --out names its folder.
 
 The exit code is 1 if a trial violated safety, 3 if all were void, and 4 if every candidate is ruled out.
 """

@@ -5,6 +5,7 @@ from __future__ import annotations
 import functools
 import os
 import shlex
+from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -23,6 +24,7 @@ from ..results.hosts import hosts_of
 from ..results.result import Conclusion, Panel, SweepResult
 from ..results.store import Description, Row, left_out
 from ..results.stored_trials import read_result
+from ..results.table import Table
 from ..subject import title_of
 from ..summary import summarize
 from ..trial import Result
@@ -226,6 +228,25 @@ HOME = "<!--home-->"
 """The placeholder that ``bench serve`` replaces with a link to the list of runs."""
 
 
+@dataclass(frozen=True)
+class OwnParts:
+    """What a study shows in place of a sweep's answer and plots.
+
+    Attributes:
+        top: its first screen.
+        plots: those of the first screen, and the folded ones.
+        sections: further tables, each with the anchor and the title of its fold.
+        paste: configuration to copy.
+        badges: replace those of the trials, if there are any.
+    """
+
+    top: Opening
+    plots: tuple[list[Drawn], list[Drawn]]
+    sections: Sequence[tuple[str, str, Table]] = ()
+    paste: str = ""
+    badges: Sequence[tuple[str, str]] = ()
+
+
 def page(
     result: SweepResult,
     kept: Kept,
@@ -233,6 +254,7 @@ def page(
     write: bool = True,
     again: violations.Again | None = None,
     explanation: Explanation | None = None,
+    own: OwnParts | None = None,
 ) -> str:
     """The HTML of the report.
 
@@ -242,11 +264,12 @@ def page(
         write: whether files for ``bench replay`` may be written to the folder.
         again: returns the command that repeats a trial. The report shows it beside violations.
         explanation: where the time of its requests went.
+        own: the parts of a study whose trials these are.
     """
-    top = kept.opening(result)
+    top = own.top if own else kept.opening(result)
     summary = summarize(result)
     disturbed = sum(count_disturbed(group, summary.measures) for group in summary.groups if group.runtime == "ray")
-    first_plots, figures = _placed_plots(result, kept, top)
+    first_plots, figures = own.plots if own else _placed_plots(result, kept, top)
     trial = single_trial.only(result)
     ran = model.ran(row.result for row in result.rows) or not result.rows
     broken, broken_total = violations.shown(result, write=write, again=again)
@@ -257,6 +280,7 @@ def page(
         question=description.question,
         headline=harm.headline(trial) if trial is not None else None,
         opening=top,
+        own=own,
         commands=COMMANDS,
         one_host=all(len(hosts_of(row.result)) < 2 for row in result.rows),
         explained=None if explanation is None else _explained(explanation),

@@ -26,6 +26,8 @@ if TYPE_CHECKING:
     from rich.table import Table
 
 LINE_EVERY_S = 5.0
+LATEST = 12
+"""The table of a study shows so many of its latest cells."""
 
 
 @dataclass
@@ -109,6 +111,7 @@ class Board:
         ended: no more trials will come, so the report says which cell is best, if any is.
         race: during a race, which settings remain.
         maximised: the script's metrics of which more is better.
+        searches: a study adds the cells as it goes, and only its constraints can say which is best.
     """
 
     cells: Sequence[Cell]
@@ -123,6 +126,7 @@ class Board:
     ended: bool = False
     race: str = ""
     maximised: Sequence[str] = ()
+    searches: bool = False
 
     def __post_init__(self) -> None:
         """One tally a cell."""
@@ -135,7 +139,7 @@ class Board:
             for world in ("sim", "ray")
         ]
         medians = worlds[0] or worlds[1]
-        if len(medians) < 2 or self.ended or self.race:
+        if len(medians) < 2 or self.ended or self.race or self.searches:
             return None
         maximised = own_is_maximised if any(each.own for each in self.tallies) else more_is_better
         sign = -1 if self.metric in self.maximised or maximised(self.metric) else 1
@@ -270,7 +274,9 @@ class LiveTable:
 
         board = self.board
         table = Table(title=board.headline(), title_justify="left", title_style="bold", box=None, pad_edge=False)
-        axes = list(board.cells[0].point) if board.cells else []
+        # A study adds cells while another thread draws them.
+        shown = list(zip(board.cells, board.tallies, strict=False))[-LATEST if board.searches else 0 :]
+        axes = list(dict.fromkeys(name for cell, _ in shown for name in cell.point))
         for name in axes:
             table.add_column(axis_title(name), justify="right")
         title = axis_title(board.metric)
@@ -284,11 +290,12 @@ class LiveTable:
         if measured:
             table.add_column("harm")
         best = board.best()
-        for cell, tally in zip(board.cells, board.tallies, strict=True):
-            row = [show(name, value) for name, value in cell.point.items()]
-            row += [_value(tally.median("sim"), board.metric), f"{tally.sim}/{cell.of(board.seeds)}"]
+        for cell, tally in shown:
+            row = [show(name, cell.point[name]) if name in cell.point else "" for name in axes]
+            seeds, live = ("", "") if board.searches else (f"/{cell.of(board.seeds)}", f"/{board.live * cell.lives}")
+            row += [_value(tally.median("sim"), board.metric), f"{tally.sim}{seeds}"]
             if board.live:
-                row += [_value(tally.median("ray"), board.metric), f"{tally.live}/{board.live * cell.lives}"]
+                row += [_value(tally.median("ray"), board.metric), f"{tally.live}{live}"]
             amber = tally.failed or tally.void or tally.silent or tally.harmful or tally.unchecked or tally.unknown
             style = "red" if tally.invalid else "yellow" if amber else None
             if cell.index == best:

@@ -286,7 +286,8 @@ def _observed(row: Again, study: Study) -> list[str]:
         if each.name in columns and isinstance(each.figure, str) and measure(each.figure).always
     ]
     observed_s = min(sum(each.duration_s for each in metrics.results(part)) for part in by_condition(row.found))
-    if not counted or not observed_s:
+    provoked = any(fault.kind != "crash" for each in metrics.results(row.found) for fault in each.faults)
+    if not counted or not observed_s or provoked:  # an event that a fault provokes has no rate per hour
         return []
     most = number_text(at_most(observed_s / 3600))
     names = in_a_list([*map(axis_title, counted)])
@@ -312,8 +313,12 @@ def _how(kept: Kept) -> str:
 
 
 def ruled_out_by(each: Finalist, labels: Mapping[str, str]) -> list[str]:
-    """The names of the constraints that a finalist broke, and of its bad outcomes."""
-    broken = [labels.get(name, name) for name, kept in each.constraints.items() if kept.word in ("broken", "unlikely")]
+    """The constraints that a finalist broke, each with its count of trials, and its bad outcomes."""
+    broken = [
+        labels.get(name, name) + f" {_how(kept)}" * (not kept.computed and not kept.pooled)
+        for name, kept in each.constraints.items()
+        if kept.word in ("broken", "unlikely")
+    ]
     return [*broken, *(_NO_OUTCOMES.get(name) or outcome_noun(name) for name in each.aside)]
 
 
@@ -390,7 +395,8 @@ def caveats(contest: Contest, found: Sequence[Finalist], best: Finalist) -> list
             at = min(ahead, key=costs.__getitem__)
             merit = f"{objective.title} ({value_text(found[at].objectives[objective.name], objective.unit)})"
             faults = in_a_list(_faults(rows[at], found[at], study)[:2])
-            better = "" if isinstance(objective.figure, Searched) else f"does better on {merit}, but "
+            shown = not isinstance(objective.figure, Searched) and apart(rows[at], rows[own], objective, 1)
+            better = f"does better on {merit}, but " * shown
             said.append(_sentence(f"{_named(found[at])} {better}{faults}"))
             break
     has = metrics.outcomes(rows[own].every, study)

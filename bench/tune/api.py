@@ -29,7 +29,7 @@ from ..sweep.phases import stopped_before_report
 from ..sweep.preparing import new_folder, typed_name
 from ..sweep.race import BUDGET_S
 from ..units import listed, plural, were
-from . import advice, ends, feasibility, promised, racing, stability, steps
+from . import advice, ends, feasibility, metrics, promised, racing, steps
 from .confirming import Again, Contest
 from .declarations import Searched
 from .described import settled_by
@@ -42,9 +42,8 @@ from .log import Log, Measurement
 from .measuring import Measuring, Wanted
 from .options import begun, check, echo_files, files_read, resolve, unused_settings
 from .outcome import FILE, ObjectiveNote, StudyResult, tried
-from .progress import Progress, make_progress
+from .progress import Progress
 from .sampling import sample
-from .sensitivity import sensitivity
 from .study import Study
 from .sustained import Sustaining
 from .system_limits import to_paste
@@ -87,13 +86,12 @@ class Tuning:
         script: path of the script, for the record.
     """
 
-    def __init__(self, study: Study, options: TuneOptions, script: str = "", progress: Progress | None = None) -> None:
+    def __init__(self, study: Study, options: TuneOptions, script: str = "") -> None:
         self.study = study
         self.options = options
         self.folder = options.out or new_folder(study.name)
         self.script = script
         self.began = time.monotonic() if options.began is None else options.began
-        self._progress = progress
         self.header: StudyResult
 
     def run(self) -> StudyResult:
@@ -109,7 +107,7 @@ class Tuning:
     def _run(self) -> StudyResult:
         self._open()
         log = Log(self.folder)
-        self.progress = self._progress or make_progress(self.study, plain=self.options.plain, began=self.began)
+        self.progress = Progress(self.study, plain=self.options.plain, began=self.began)
         measuring = Measuring(
             self.study,
             log,
@@ -163,6 +161,7 @@ class Tuning:
                     maximise=each.maximise,
                     label=each.label,
                     searched=isinstance(each.figure, Searched),
+                    column=metrics.column_of(each),
                 )
                 for each in study.objectives
             ),
@@ -180,7 +179,8 @@ class Tuning:
             raced=self.options.decide or (before is not None and before.raced),
             generations=before.generations if before else (),
             resume=_resume(study, self.options, self.script),
-            columns=tuple(each.figure for each in study.constraints if isinstance(each.figure, str) and each.figure),
+            ranked_by=tuple(filter(None, map(metrics.column_of, study.objectives))),
+            columns=tuple(filter(None, map(metrics.column_of, study.constraints))),
         )
         self._save(self.header)
 
@@ -226,11 +226,6 @@ class Tuning:
         if reserved := reservations([row.group for row in rows], _afresh(study, self.options)):
             lead += map(str.strip, " ".join(reserved).splitlines())
         rest += feasibility.told(study, rows, finalists, best)
-        # Resampling needs the same seeds for all finalists, and a race has already tested the lead.
-        # Nor does it say anything about a fit, which has chosen before the finalists ran.
-        again_and_again = None if self.header.raced or study.fitted else stability.stability(contest, best)
-        if again_and_again is not None:
-            rest.append(stability.told(again_and_again, finalists, len(study.across) or 1))
         if void := advice.all_void(rows):
             lead, rest = void, []
         stored = measuring.log.of_version(measuring.identity)
@@ -246,17 +241,15 @@ class Tuning:
             extremes=tuple(at for at, line in enumerate(lines) if isinstance(line, advice.Extreme)),
             decision=None if void else contest.judgement,
             lead=len(lead),
-            ranked_by=tuple(each.figure for each in study.objectives if isinstance(each.figure, str)),
             details=advice.details(finalists, study),
             recommended=None if best is None else best.name,
             undecided=undecided,
             form=None if void else contest.standing.form,
             finalists=tuple(finalists),
             comparisons=tuple(comparisons),
-            influences=sensitivity(found, study),
+            left_out=tuple(promised.left_out(study)),
             tried=tried(found, study),
             optuna_s=found.optuna_s,
-            stability=again_and_again,
             paste="" if best is None else to_paste(study, best.point),
             steps=tuple(steps.told(finalists, study)),
             curves=curves,
@@ -377,13 +370,9 @@ def _execute(study: Study, options: TuneOptions, script: str, path: Path | None)
             return EXIT_INTERRUPTED
     print()
     top = opening(result, folder)
-    print(f"{replace(top, rest=()).text(with_scores=False)}\n")
+    print(f"{replace(top, rest=()).text()}\n")
     for line in (*top.rest, *result.steps, *advice.other_comparisons(result)):
         print(line)
-    for figure in dict.fromkeys(each.figure for each in result.influences):
-        ranked = [each for each in result.influences if each.figure == figure]
-        shares = ", ".join(f"{each.parameter} ({each.share:.0%})" for each in ranked)
-        print(f"{result.title_of(figure)} depends on {shares}")
     for line in live.answer if live is not None else ():
         print(line)
     if result.stuck:
@@ -436,7 +425,7 @@ def _finished(study: Study, options: TuneOptions) -> tuple[StudyResult, Path] | 
 
 
 def _live(study: Study, result: StudyResult, folder: Path, options: TuneOptions) -> LiveResult:
-    progress = make_progress(study, plain=options.plain, began=options.began)
+    progress = Progress(replace(study, runtime="ray"), plain=options.plain, began=options.began)
     try:
         with alone(folder):
             return again_live(

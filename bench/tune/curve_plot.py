@@ -10,8 +10,8 @@ from statistics import median
 from typing import TYPE_CHECKING, Any
 
 from ..report.drawings.theme import INK, WIDTH
-from ..report.plots import style
 from ..report.plotting.labels import as_typed
+from ..report.plotting.layout import COLOURS
 from ..report.sentences.phrases import capitalized
 from ..results.grid import axis_title, show
 from ..results.result import Panel
@@ -48,34 +48,34 @@ def curve_panels(result: StudyResult) -> list[Panel]:
 def _figure(curve: Curve, mark: str) -> Figure:
     from matplotlib.figure import Figure
 
-    with style() as palette:
-        figure = Figure(figsize=(WIDTH, 3.9))
-        axes = figure.subplots()
-        _draw_trials(axes, curve, palette)
-        axes.plot(curve.x, curve.fit, color=palette[0], linewidth=1.6, label="fit")
-        if curve.limit is not None:
-            axes.axhline(curve.limit, color=INK, linewidth=1, linestyle=":", label="bound")
-        values = [*curve.fit, *(each.y for each in curve.dots if each.y is not None)]
-        log_y = min(values) > 0 and max(values) > SPAN * min(values)
-        axes.set(xscale="log" if curve.log else "linear", yscale="log" if log_y else "linear")
-        bottom, top = axes.get_ylim()  # where no trial ran, the band may be too wide to show
-        axes.set_ylim(bottom if log_y else min(0, bottom), top + 0.05 * abs(top))
-        axes.fill_between(curve.x, curve.low, curve.high, color=palette[0], alpha=0.18, linewidth=0)
-        _draw_breaks(axes, curve, palette[1])
-        if curve.chosen is not None:
-            label = f"{mark}: {show(curve.parameter, curve.chosen)}"
-            axes.axvline(curve.chosen, color=INK, linewidth=1.1, linestyle="--", label=label)
-        _label(axes.xaxis, axis_title(curve.parameter), "s" * curve.parameter.endswith("_s"), curve.x)
-        _label(axes.yaxis, curve.metric, curve.unit, values)
-        figure.legend(loc="outside upper left", ncols=2, handletextpad=0.5, columnspacing=1.0)
-        return as_typed(figure)
+    palette = COLOURS
+    figure = Figure(figsize=(WIDTH, 3.9))
+    axes = figure.subplots()
+    _draw_trials(axes, curve, palette)
+    axes.plot(curve.x, curve.fit, color=palette[0], linewidth=1.6, label="fit")
+    if curve.limit is not None:
+        axes.axhline(curve.limit, color=INK, linewidth=1, linestyle=":", label="bound")
+    values = [*curve.fit, *(each.y for each in curve.dots if each.y is not None)]
+    log_y = min(values) > 0 and max(values) > SPAN * min(values)
+    axes.set(xscale="log" if curve.log else "linear", yscale="log" if log_y else "linear")
+    bottom, top = axes.get_ylim()  # where no trial ran, the band may be too wide to show
+    axes.set_ylim(bottom if log_y else min(0, bottom), top + 0.05 * abs(top))
+    axes.fill_between(curve.x, curve.low, curve.high, color=palette[0], alpha=0.18, linewidth=0)
+    _draw_breaks(axes, curve, palette[1])
+    if curve.chosen is not None:
+        label = f"{mark}: {show(curve.parameter, curve.chosen)}"
+        axes.axvline(curve.chosen, color=INK, linewidth=1.1, linestyle="--", label=label)
+    _label(axes.xaxis, axis_title(curve.parameter), "s" * curve.parameter.endswith("_s"), curve.x)
+    _label(axes.yaxis, curve.metric, curve.unit, values)
+    figure.legend(loc="outside upper left", ncols=2, handletextpad=0.5, columnspacing=1.0)
+    return as_typed(figure)
 
 
 def _draw_trials(axes: Axes, curve: Curve, palette: Sequence[Any]) -> None:
     for broken, marker, label in ((False, "o", "trial"), (True, "x", "trial with a bad outcome")):
         dots = [each for each in curve.dots if each.broken is broken]
         look: dict[str, Any] = {"marker": marker, "linestyle": "", "markersize": 4.5, "color": palette[0]}
-        look |= {"markersize": 6, "markeredgewidth": 1.5, "color": palette[3]} if broken else {}
+        look |= {"markersize": 6, "markeredgewidth": 1.5, "color": palette[6]} if broken else {}
         if dots:
             known = [(each.x, each.y) for each in dots if each.y is not None]
             axes.plot([x for x, _ in known], [y for _, y in known], alpha=0.75, zorder=4, label=label, **look)

@@ -70,6 +70,8 @@ def dry_run(study: Study, options: TuneOptions) -> None:
     fresh = f"{again * times:,} on fresh seeds"
     fresh = f"{'up to ' * (not study.fitted)}{fresh}, or more if a finalist fails"
     print(f"{plural(total, 'candidate')} ({how}), {seeds} {each}: {most}, then {fresh}")
+    if study.fitted and study.constraints:
+        print(f"up to {study.most_candidates} candidates if noise calls for a wide margin")
     print(told(study, total, again, options.jobs))
     if options.decide:
         print(f"then the finalists race, until {options.budget_s or BUDGET_S:g} s have passed in all")

@@ -46,7 +46,9 @@ def told(study: Study, candidates: int, again: int, jobs: int | None = None) -> 
     one_s, alone = trial_s(study)
     one_s *= len(study.across) or 1
     cores = 1 if alone else jobs or usable_cores()
-    least, most = (one_s * (candidates * seeds + again) / cores for seeds in (study.looks[0], study.looks[-1]))
+    noisy = study.most_candidates if study.fitted and study.constraints else candidates
+    searches = (candidates * study.looks[0], noisy * study.looks[-1])
+    least, most = (one_s * (trials + again) / cores for trials in searches)
     low, high = in_words(least), in_words(most)
     unit = " " + high.rpartition(" ")[2]
     text = f"about {low}" if low == high else f"about {low.removesuffix(unit)} to {high}"

@@ -12,14 +12,10 @@ from ..results.own import IDENTITY
 from ..stats.contest import Form
 from .log import Log
 from .outcome import StudyResult, point_of
-from .study import FRESH, LONG
+from .study import PHASE, phase_of
 
 if TYPE_CHECKING:
     import pandas as pd
-
-
-def _phase(seed: int) -> str:
-    return "sustain" if seed > LONG else "confirm" if seed > FRESH else "search"
 
 
 @dataclass(frozen=True)
@@ -55,7 +51,7 @@ class StudyRun:
 
         rows, kept = [], (*IDENTITY, *self.result.hidden_objectives)
         for each in Log(self.folder).of_version(self.result.version):
-            row = {**each.point, "phase": _phase(each.seed), "seed": each.seed}
+            row = {**each.point, PHASE: phase_of(each.seed), "seed": each.seed}
             row |= {"trial": each.trial, "verdict": each.verdict, "error": each.error}
             if each.result is not None:
                 row |= all_columns(each.result)

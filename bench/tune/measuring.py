@@ -67,7 +67,7 @@ class Measuring:
         *,
         jobs: int | None = None,
         address: str | None = None,
-        finished: Callable[[Measurement], None] = lambda _: None,
+        finished: Callable[[Row], None] = lambda _: None,
         remark: Callable[[str], None] = lambda _: None,
         sitting: int = 1,
         wait_s: float | None = None,
@@ -247,7 +247,7 @@ class Measuring:
             self.ran += 1
             if found.unsafe:
                 self._keep_violation(row)
-            self.finished(found)
+            self.finished(row)
 
     def _keep_violation(self, row: Row) -> None:
         """Write its result as a file of its own, which ``bench replay`` takes."""

@@ -59,6 +59,12 @@ def objective(column: str, key: str = "") -> Objective:
     return Objective(name, column, maximise=metric.maximise, unit=unit, key=key, label=label, always=metric.always)
 
 
+def column_of(metric: Objective | Constraint) -> str:
+    """The metric of a sweep that an objective or a constraint is about; empty if a script's function computes it."""
+    figure = metric.figure
+    return figure.column if isinstance(figure, HarmShare) else figure if isinstance(figure, str) else ""
+
+
 def rate(column: str) -> Rate:
     """The rate over all trials that a bound such as ``0.1%`` or ``1/hour`` limits."""
     if column in HARMS:

@@ -25,7 +25,6 @@ from ..units import plural
 from . import metrics
 from .curve import Curve
 from .log import Number, harm_of, read, written
-from .resampling import Stability
 from .search import ALWAYS, Search
 from .study import YOURS, Study, shown_name
 from .upgrades import upgrade_study
@@ -200,7 +199,10 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class ObjectiveNote(msgspec.Struct, frozen=True, kw_only=True):
-    """What a reader of ``study.json`` needs to know of an objective. A ``searched`` one is a parameter's value."""
+    """What a reader of ``study.json`` needs to know of an objective. A ``searched`` one is a parameter's value.
+
+    ``column`` is the metric of a sweep that it is; empty if a script's function computes it from a trial.
+    """
 
     name: str
     statistic: str
@@ -208,6 +210,12 @@ class ObjectiveNote(msgspec.Struct, frozen=True, kw_only=True):
     maximise: bool
     label: str = ""
     searched: bool = False
+    column: str = ""
+
+    @property
+    def is_median(self) -> bool:
+        """Whether it is the statistic that the tables of a sweep show."""
+        return self.statistic == "median"
 
     @property
     def title(self) -> str:
@@ -231,7 +239,7 @@ class StudyResult(msgspec.Struct, frozen=True, kw_only=True):
         optuna_s: CPU time spent in Optuna; ``took_s``: wall time of the latest sitting.
         ran, looked_up: trials run in the latest sitting, and found measured before.
         want: what the user said counts; ``stalls``: that were measured on the user's machines.
-        stability: how often other seeds would recommend the same.
+        influences: how much each parameter matters. Only studies up to release 0.6.0 have any.
         looks: seeds after which each candidate was judged; empty in studies that were kept before it was.
         paste: the recommendation as the system reads it.
         unused: settings that did not count.
@@ -252,6 +260,7 @@ class StudyResult(msgspec.Struct, frozen=True, kw_only=True):
         decision: who leads, who is ruled out and why; None if all trials were void, and up to release 0.4.0.
         doubts, extremes: which lines of the answer doubt a constraint, and which name the best for one objective.
         labels: what readers see of the constraints that are bounds of ``want``.
+        left_out: the combinations that were not tried, because they allow a harm that the goal forbids.
         curves: with the sampler ``fit``, the fit along each numeric parameter.
         hidden_objectives: objectives and constraints whose columns hold the built-in metric of that name. Only studies
             up to release 0.6.0 have any.
@@ -292,7 +301,6 @@ class StudyResult(msgspec.Struct, frozen=True, kw_only=True):
     sittings: tuple[dict[str, Any], ...] = ()
     want: str = ""
     stalls: Lengths | None = None
-    stability: Stability | None = None
     looks: tuple[int, ...] = ()
     paste: str = ""
     unused: tuple[str, ...] = ()
@@ -320,6 +328,7 @@ class StudyResult(msgspec.Struct, frozen=True, kw_only=True):
     labels: dict[str, str] = {}
     curves: tuple[Curve, ...] = ()
     hidden_objectives: tuple[str, ...] = ()
+    left_out: tuple[dict[str, Any], ...] = ()
 
     @property
     def mark(self) -> str:

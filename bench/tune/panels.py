@@ -1,297 +1,83 @@
-"""The figures of a study: the front of compromises, and which parameters matter."""
+"""The plots of a study. Beside the curves of a fit and the front of compromises, they are those of a sweep."""
 
 from __future__ import annotations
 
-import itertools
 import math
-import textwrap
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Any
+from dataclasses import replace
 
-from ..report.drawings.theme import INK, PAPER, WIDTH
-from ..report.plots import style
-from ..report.plotting.labels import as_typed
-from ..report.plotting.scales import plain_number
-from ..results.grid import axis_title
+from ..report.plotting.defaults import metric_plot, timeline_plots
+from ..report.plotting.draw import panel
+from ..report.plotting.plot import HEAT, LINE, Plot, distinct
+from ..results.grid import frozen
 from ..results.result import Panel
-from .curve_plot import SPAN, curve_panels
-from .log import read
-from .outcome import Estimate, Finalist, ObjectiveNote, StudyResult
-from .study import shown_name
+from ..summary import Group, Measure
+from ..summary.metrics import script_measure
+from .as_sweep import Trials, column_of, merged
+from .curve_plot import curve_panels
+from .front_plot import front_panels
+from .study import PHASE, SUSTAIN
 
-if TYPE_CHECKING:
-    from matplotlib.axes import Axes
-    from matplotlib.axis import Axis
-    from matplotlib.figure import Figure
-
-MARGIN = 0.12
-"""Beside what must be seen, as a share of it."""
-
-_HOLLOW: dict[str, Any] = {"marker": "o", "linestyle": "", "markerfacecolor": "none"}
+MOST_METRICS = 2
+DENSE = 0.5
+"""The settings that were tried are drawn as a grid if they fill at least this share of one."""
 
 
-def panels(result: StudyResult) -> list[Panel]:
-    """Every figure there is something to draw for."""
-    listed = curve_panels(result)
-    bounds = any(found.at_most for each in result.finalists for found in each.objectives.values())
-    undetected = " An outage too short to detect is drawn at its upper bound, with a line from 0." * bounds
-    if len(result.objectives) == 1 and not result.objectives[0].searched:
-        only = result.objectives[0]
-        listed.append(
-            Panel(
-                f"{_capital(only.title)}, on fresh seeds",
-                f"The {only.statistic} over trials with its {result.interval}. Filled: not ruled out. "
-                f"Diamonds: defaults of systems. Ringed: {result.mark}.{undetected}",
-                lambda: _single(result),
-            )
+def panels(trials: Trials) -> list[Panel]:
+    """Every plot for which there is something to draw, the deciding one first."""
+    study = trials.study
+    curves, fronts, metrics = curve_panels(study), front_panels(study), _metrics(trials)
+    grids = [plot for plot in _grid(trials, metrics) if plot.kind == HEAT or not curves]
+    finalists = [replace(group, point={"setting": each.title}) for each, group in trials.finalists]
+    if finalists and metrics and not (curves or fronts or grids):
+        grids = [Plot(LINE, tuple(finalists), tuple(metrics), "setting")]
+    over_time = timeline_plots(finalists, together=True) if study.real else []
+    grid_panels, timelines = ([panel(each.fitted()) for each in plots] for plots in (grids, over_time))
+    return [*curves, *fronts, *grid_panels, *timelines]
+
+
+def _metrics(trials: Trials) -> list[Measure]:
+    """The measured objectives, or else the metrics that bound a searched value."""
+    names = [column_of(each) for each in trials.study.objectives if not each.searched] or trials.study.columns
+    results = [row.result for row in trials.sweep.rows]
+    metrics = (script_measure(name, results) for name in names)
+    return [each for each in metrics if any(cell.estimate(each) for cell in trials.cells)][:MOST_METRICS]
+
+
+def _grid(trials: Trials, metrics: Sequence[Measure]) -> list[Plot]:
+    """All settings over one or two parameters, as a line or a heat map; nothing if they are scattered."""
+    study, settings = trials.study, _settings(trials)
+    skipped = [{name: frozen(value) for name, value in each.items()} for each in study.left_out]
+    points = [*(each.point for each in settings), *skipped]
+    sizes = [len(distinct([point[name] for point in points])) for name in study.parameters]
+    if not metrics or len(settings) < 2 or len(sizes) > 2 or len(points) < DENSE * math.prod(sizes):
+        return []
+    pooled = ("A finalist has the trials of the search and its fresh ones.",)
+    plot = replace(metric_plot(trials.sweep, settings, metrics), omitted=pooled)
+    if plot.kind != HEAT or not skipped:
+        return [plot]
+    return [
+        replace(
+            plot,
+            skipped=tuple(skipped),
+            omitted=(
+                *pooled,
+                "The skipped settings allow a harm that the goal forbids.",
+            ),
         )
-    for x, y in itertools.combinations(range(len(result.objectives)), 2):
-        first, second = result.objectives[x], result.objectives[y]
-        statistics = " and ".join(dict.fromkeys((first.statistic, second.statistic)))
-        listed.append(
-            Panel(
-                f"{_capital(first.title)} against {second.title}",
-                f"{_capital(statistics)} over trials. Dots: what the search tried (hollow: "
-                f"ruled out). Large, with {result.interval}s: measured again on fresh seeds, "
-                "joined where no other is better. Diamonds: defaults of systems. "
-                f"Crossed: ruled out. Ringed: {result.mark}.{undetected}",
-                lambda x=x, y=y: _front(result, x, y),  # type: ignore[misc]
-            )
-        )
-    if result.influences:
-        listed.append(
-            Panel(
-                "Which parameters matter",
-                "Share of each parameter in what makes the best quarter of the candidates differ from all of them "
-                "(PED-ANOVA), with the middle 90% over resampled candidates.",
-                lambda: _influence(result),
-            )
-        )
-    return listed
-
-
-def _capital(text: str) -> str:
-    return text[:1].upper() + text[1:]
-
-
-def _label(axis: Axis, note: ObjectiveNote, drawn: Sequence[Finalist]) -> None:
-    """Name an axis after its objective. Times are in ms if those of most finalists are below a second."""
-    from matplotlib.ticker import FuncFormatter
-
-    unit = note.unit
-    if unit == "s" and 2 * sum(each.objectives[note.name].number < 1 for each in drawn) > len(drawn):
-        unit = "ms"
-        axis.set_major_formatter(FuncFormatter(lambda value, _: f"{1e3 * value:,g}"))
-    text = note.title + f" [{unit}]" * bool(unit) + ", more is better" * note.maximise
-    axis.set_label_text(textwrap.fill(text, 48 if axis.axis_name == "y" else 70))  # type: ignore[attr-defined]
-
-
-def _legend(
-    figure: Figure, mark: str, drawn: Sequence[Finalist], palette: Sequence[Any], more: Sequence[Any] = ()
-) -> None:
-    """The marks of finalists, and ``more``."""
-    from matplotlib.lines import Line2D
-
-    handles: list[Any] = [
-        Line2D([], [], marker="o", markersize=6, color=palette[1], label="finalist, on fresh seeds"),
-        Line2D([], [], marker="D", linestyle="", markersize=6, color=palette[2], label="default"),
-        Line2D([], [], **_HOLLOW, markersize=11, color=INK, label=mark),
-        *more,
     ]
-    if any(each.ruled_out for each in drawn):
-        handles.append(Line2D([], [], marker="x", linestyle="", color=INK, label="finalist or default, ruled out"))
-    figure.legend(handles=handles, loc="outside upper left", ncols=2, handletextpad=0.5, columnspacing=1.0)
 
 
-def _scale(axes: Axes, which: str, values: Sequence[float]) -> None:
-    """Logarithmic with plain numbers where the values span much, else from zero on if that is near."""
-    from matplotlib.ticker import LogLocator, NullFormatter
-
-    positive = [value for value in values if value > 0]
-    axis = axes.xaxis if which == "x" else axes.yaxis
-    if len(positive) == len(values) and positive and max(positive) / min(positive) > SPAN:
-        getattr(axes, f"set_{which}scale")("log")
-        wide = max(positive) / min(positive) > 100
-        axis.set_major_locator(LogLocator(base=10, subs=(1.0, 3.0) if wide else (1.0, 2.0, 5.0)))
-        axis.set_major_formatter(plain_number)
-        axis.set_minor_formatter(NullFormatter())
-
-
-def _limit(axes: Axes, which: str, drawn: Sequence[Finalist], name: str) -> None:
-    """Show what was measured again; the search has tried much that lies far from it."""
-    values = [value for each in drawn for value in _interval(each.objectives[name]) if math.isfinite(value)]
-    if not values:
-        return
-    logarithmic = getattr(axes, f"get_{which}scale")() == "log"
-    low, high = (math.log(value) if logarithmic else value for value in (min(values), max(values)))
-    margin = MARGIN * (high - low) or abs(high) or 1.0
-    ends = (math.exp(low - margin), math.exp(high + margin)) if logarithmic else (low - margin, high + margin)
-    getattr(axes, f"set_{which}lim")(*ends)
-
-
-def _interval(found: Estimate) -> tuple[float, float, float]:
-    low, high = found.bounds
-    value = found.number
-    return value, value if math.isnan(low) else low, value if math.isnan(high) or math.isinf(high) else high
-
-
-def _drawable(finalist: Finalist, names: Sequence[str]) -> bool:
-    return all(math.isfinite(finalist.objectives[name].number) for name in names)
-
-
-def _front(result: StudyResult, x: int, y: int) -> Figure:
-    from matplotlib.figure import Figure
-    from matplotlib.lines import Line2D
-
-    notes = result.objectives[x], result.objectives[y]
-    names = [note.name for note in notes]
-    with style() as palette:
-        figure = Figure(figsize=(WIDTH, 4.3))
-        axes = figure.subplots()
-        axes.grid(axis="both")
-        every: tuple[list[float], list[float]] = ([], [])
-        for good, face, alpha in ((False, "none", 0.55), (True, palette[0], 0.35)):
-            rows = [each for each in result.tried if (max(each.excess.values()) <= 0 and not each.aside) is good]
-            at = [tuple(read(each.values[name]) for name in names) for each in rows]
-            at = [pair for pair in at if all(map(math.isfinite, pair))]
-            edge = "none" if good else palette[0]
-            places = [a for a, _ in at], [b for _, b in at]
-            axes.scatter(*places, s=13, facecolor=face, edgecolor=edge, linewidths=0.7, alpha=alpha, zorder=2)
-            every[0].extend(a for a, _ in at)
-            every[1].extend(b for _, b in at)
-        drawn = [each for each in result.finalists if _drawable(each, names)]
-        front = sorted([_pair(each, names) for each in drawn if each.front])
-        axes.plot([a for a, _ in front], [b for _, b in front], color=palette[1], linewidth=1.1, zorder=3)
-        for each in drawn:
-            _finalist(axes, each, names, palette, each.name == result.recommended)
-            for column, name in zip(every, names, strict=True):
-                column.extend(_interval(each.objectives[name]))
-        for which, values, name in zip("xy", every, names, strict=True):
-            _scale(axes, which, values)
-            _limit(axes, which, drawn, name)
-        _label(axes.xaxis, notes[0], drawn)
-        _label(axes.yaxis, notes[1], drawn)
-        searched = [
-            Line2D([], [], marker="o", linestyle="", markersize=4, color=palette[0], alpha=0.5, label="searched"),
-            Line2D([], [], **_HOLLOW, markersize=4, color=palette[0], label="searched, ruled out"),
-        ]
-        _legend(figure, result.mark, drawn, palette, searched)
-        _name_defaults(axes, drawn, names)  # last, as it needs the final layout
-        return as_typed(figure)
-
-
-def _pair(each: Finalist, names: Sequence[str]) -> tuple[float, float]:
-    return each.objectives[names[0]].number, each.objectives[names[1]].number
-
-
-def _finalist(axes: Axes, each: Finalist, names: Sequence[str], palette: Sequence[Any], recommended: bool) -> None:
-    colour = palette[2] if each.default else palette[1]
-    (a, left, right), (b, low, high) = (_interval(each.objectives[name]) for name in names)
-    axes.plot([left, right], [b, b], color=colour, linewidth=1.3, zorder=4)
-    axes.plot([a, a], [low, high], color=colour, linewidth=1.3, zorder=4)
-    if recommended:
-        _ring(axes, a, b)
-    face = PAPER if each.ruled_out else colour
-    axes.scatter(
-        [a], [b], marker="D" if each.default else "o", s=38, facecolor=face, edgecolor=colour, linewidths=1.3, zorder=5
-    )
-    if each.ruled_out:
-        axes.scatter([a], [b], marker="x", s=26, color=colour, linewidths=1.2, zorder=6)
-
-
-def _ring(axes: Axes, x: float, y: float) -> None:
-    axes.scatter([x], [y], marker="o", s=150, facecolor="none", edgecolor=INK, linewidths=1.3, zorder=6)
-
-
-def _name_defaults(axes: Axes, drawn: Sequence[Finalist], names: Sequence[str]) -> None:
-    """Names beside the diamonds, where they cover neither each other nor the mark of a finalist."""
-    axes.figure.draw_without_rendering()  # type: ignore[union-attr]
-    points = 72 / axes.figure.dpi  # in which annotations are placed; the axes answer in dots
-    places = {each.name: axes.transData.transform(_pair(each, names)) * points for each in drawn}
-    taken = [(x - 8, y - 5, x + 8, y + 5) for x, y in places.values()]
-    window = axes.get_window_extent()
-    left, right = window.x0 * points, window.x1 * points
-    for each in sorted((each for each in drawn if each.default), key=lambda each: _pair(each, names)):
-        x, y = places[each.name]
-        width, height = 4.9 * len(shown_name(each.name)), 9.0
-        options = [(dx, dy) for dy in (6.0, -14.0, 17.0, -25.0) for dx in (9.0, -9.0 - width)]
-        boxes = [(x + dx, y + dy, x + dx + width, y + dy + height) for dx, dy in options]
-        free = [
-            i
-            for i, box in enumerate(boxes)
-            if box[0] >= left and box[2] <= right and not any(_overlap(box, other) for other in taken)
-        ]
-        chosen = free[0] if free else 0
-        taken.append(boxes[chosen])
-        end = (float(options[chosen][0] < 0), 0.5)  # the line begins at the end of the name that faces its diamond
-        axes.annotate(
-            shown_name(each.name), _pair(each, names), xytext=options[chosen], textcoords="offset points",
-            ha="left", fontsize=8.5, color=INK, zorder=7,
-            arrowprops={"arrowstyle": "-", "color": INK, "linewidth": 0.5, "shrinkA": 0, "shrinkB": 4, "relpos": end},
-        )  # fmt: skip
-
-
-def _overlap(a: Sequence[float], b: Sequence[float]) -> bool:
-    return a[0] < b[2] and b[0] < a[2] and a[1] < b[3] and b[1] < a[3]
-
-
-def _single(result: StudyResult) -> Figure:
-    from matplotlib.figure import Figure
-
-    note = result.objectives[0]
-    sign = -1 if note.maximise else 1
-    rows = [each for each in result.finalists if _drawable(each, [note.name])]
-    rows.sort(key=lambda each: sign * each.objectives[note.name].number)
-    with style() as palette:
-        labels = [f"{shown_name(each.name)}:\n" * each.default + each.settings.replace(", ", "\n") for each in rows]
-        lines = sum(max(2, label.count("\n") + 1) for label in labels)
-        figure = Figure(figsize=(WIDTH, 1.3 + 0.22 * lines))
-        axes = figure.subplots()
-        every: list[float] = []
-        for place, each in enumerate(rows):
-            colour = palette[2] if each.default else palette[1]
-            value, low, high = _interval(each.objectives[note.name])
-            every += [value, low, high]
-            axes.plot([low, high], [place, place], color=colour, linewidth=1.6, zorder=3)
-            if each.name == result.recommended:
-                _ring(axes, value, place)
-            face = PAPER if each.ruled_out else colour
-            mark = {"marker": "D" if each.default else "o", "s": 38, "facecolor": face, "edgecolor": colour}
-            axes.scatter([value], [place], linewidths=1.3, zorder=4, **mark)
-            if each.ruled_out:
-                axes.scatter([value], [place], marker="x", s=26, color=colour, linewidths=1.2, zorder=6)
-        _scale(axes, "x", every)
-        axes.set_yticks(range(len(rows)), labels)
-        axes.set_ylim(len(rows) - 0.4, -0.6)
-        axes.tick_params(axis="y", length=0)
-        axes.grid(axis="x")
-        axes.grid(visible=False, axis="y")
-        _label(axes.xaxis, note, rows)
-        _legend(figure, result.mark, rows, palette)
-        return as_typed(figure)
-
-
-def _influence(result: StudyResult) -> Figure:
-    from matplotlib.figure import Figure
-
-    figures = list(dict.fromkeys(each.figure for each in result.influences))
-    parameters = list(dict.fromkeys(each.parameter for each in result.influences))
-    with style() as palette:
-        figure = Figure(figsize=(WIDTH, 1.0 + len(figures) * (0.3 + 0.22 * len(parameters))))
-        grid = figure.subplots(len(figures), 1, sharex=True, squeeze=False)
-        for axes, name in zip(grid[:, 0], figures, strict=True):
-            rows = {each.parameter: each for each in result.influences if each.figure == name}
-            for place, parameter in enumerate(parameters):
-                each = rows[parameter]
-                axes.barh(place, each.share, height=0.62, color=palette[0], zorder=3)
-                if not math.isnan(each.low):
-                    axes.plot([each.low, each.high], [place, place], color=INK, linewidth=1.1, zorder=4)
-            axes.set_yticks(range(len(parameters)), [axis_title(parameter) for parameter in parameters])
-            axes.invert_yaxis()
-            axes.tick_params(axis="y", length=0)
-            axes.grid(axis="x")
-            axes.grid(visible=False, axis="y")
-            axes.set_title(result.title_of(name), loc="left")
-            axes.set_xlim(0, 1)
-        grid[-1, 0].set_xlabel("importance of the parameter (all add up to 1)")
-        return as_typed(figure)
+def _settings(trials: Trials) -> list[Group]:
+    """A group for each setting that the search tried, with its fresh trials too. It shows the worst condition."""
+    tried = {repr({name: frozen(each.point[name]) for name in trials.study.parameters}) for each in trials.study.tried}
+    found: dict[str, dict[str, list[Group]]] = {}
+    for cell in trials.cells:
+        point, name = trials.point_of(cell), repr(trials.setting_of(cell))
+        if name in tried and point[PHASE] != SUSTAIN:
+            found.setdefault(name, {}).setdefault(repr(point | {PHASE: ""}), []).append(cell)
+    groups = []
+    for conditions in found.values():
+        setting = trials.setting_of(next(iter(conditions.values()))[0])
+        groups.append(merged(setting, [replace(merged(setting, cells), cells=()) for cells in conditions.values()]))
+    return groups

@@ -20,12 +20,12 @@ from ..sweep.digests import script_digest
 from ..sweep.published import Published, servers_of, write_basis
 from ..sweep.publishing import Target, named_target, replacing
 from ..sweep.publishing import target_of as sweep_target
-from . import benchmark
+from .as_sweep import Trials
 from .log import Log, Measurement, read, same_point
 from .measuring import Measuring
 from .options import resolve
 from .outcome import StudyResult, fresh_seeds
-from .page import opening
+from .page import opening, opening_of
 from .panels import panels
 from .study import Study
 
@@ -97,7 +97,8 @@ def publish(study: Study, options: TuneOptions, result: StudyResult, folder: Pat
     """
     if result.failed or not result.finalists:
         raise UsageError(f"nothing is published, as {'trials failed' if result.failed else 'there is no finalist'}")
-    origin, top = result.sittings[-1], opening(result, folder)
+    trials = Trials.load(result, folder)
+    origin, top = result.sittings[-1], opening_of(trials)
     record = Published(
         command=_command(study, options, result, target),
         **{name: origin[name] for name in ("commit", "dirty", "code_version", "time", "machine", "versions")},
@@ -105,7 +106,7 @@ def publish(study: Study, options: TuneOptions, result: StudyResult, folder: Pat
         script_digest="" if target.script is None else script_digest(target.script, "study"),
         grid_digest="",
         cells=(),
-        servers=servers_of(each.result for each in Log(folder).kept.values() if each.result),
+        servers=servers_of(each.result for each in trials.sweep.rows if each.result.protocol),
     )
     reference = _reference(resolve(study, replace(options, out=folder)), result, folder)
     with replacing(target.folder) as new:
@@ -113,7 +114,7 @@ def publish(study: Study, options: TuneOptions, result: StudyResult, folder: Pat
         alone = opening(result)  # pages include this table without the summary's, so it needs its own column of harm
         write_texts(answer, alone.whole or alone.table, [*top.rest, *result.steps], new)
         write_benchmark(top, new)
-        write_plots([*panels(result), *benchmark.panels(result, folder)], new)
+        write_plots(panels(trials), new)
         if reference:
             write_file(new / REFERENCE, msgspec.json.encode(reference) + b"\n")
         record.write(new)

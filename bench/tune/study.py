@@ -48,6 +48,16 @@ LONG = 1_000 * FRESH
 """Seeds above this one are for the longer trials that show whether a rate holds."""
 LONG_S, LONG_REQUESTS = (10, 30), 10_000
 """Such a trial lasts until it has sent so many requests, within these bounds in seconds."""
+LONGER_SEARCH = 2
+"""Where seeds differ more than neighbouring settings do, ``fit`` makes up to so many times its proposals."""
+PHASE = "phase"
+"""The column of a study's frame, and the axis of its report, that says for what a trial ran."""
+SEARCH, CONFIRM, SUSTAIN = "search", "confirm", "sustain"
+
+
+def phase_of(seed: int) -> str:
+    """The phase in which a trial with this seed runs."""
+    return SUSTAIN if seed > LONG else CONFIRM if seed > FRESH else SEARCH
 
 
 def shown_name(name: str) -> str:
@@ -74,7 +84,7 @@ class Study:
             ``Constraint("harm", "harmful", at_most=0)`` rules out all harm.
         defaults: named points to compare with.
         shown: called as ``trial``, returns what a user would set, by name, where that is not the parameters themselves.
-        candidates: how many to try.
+        candidates: how many to try. The sampler ``fit`` tries up to twice as many if noise calls for a wide margin.
         looks: seeds after which a candidate is judged: one that has broken a constraint by then, or that is beaten
             whatever its further seeds bring, gets no more.
         generation: candidates chosen at a time, before any of them is measured. It is raised where all their seeds
@@ -210,6 +220,11 @@ class Study:
         """Whether the sampler ``fit`` chooses its candidates."""
         return self.sampler == "fit" and self.points is None
 
+    @property
+    def most_candidates(self) -> int:
+        """The number of proposals if the trials are noisy."""
+        return self.candidates * (LONGER_SEARCH if self.fitted else 1)
+
     def search_seed(self, number: int) -> int:
         """The seed of the search's trial with that number, from 1."""
         return ((self.seed - 1) * SEED_STRIDE + number - 1) % FRESH + 1
@@ -286,7 +301,7 @@ class Study:
         shown = self.set_to(point)
         if self.system:
             return ", ".join(f"{name}{self.systems[self.system].sign}{value}" for name, value in shown.items())
-        return ", ".join(f"{axis_title(name)} {_told(name, value)}" for name, value in shown.items())
+        return ", ".join(f"{axis_title(name)} {setting_text(name, value)}" for name, value in shown.items())
 
     def is_real(self, point: Mapping[str, Any]) -> bool:
         """Whether the trials of a candidate run live: on actors or on real servers."""
@@ -397,7 +412,8 @@ def _check_range(name: str, each: Range) -> None:
         raise UsageError(f"the logarithmic range of {name} starts at {each.low:g}: above 0")
 
 
-def _told(name: str, value: Any) -> str:
+def setting_text(name: str, value: Any) -> str:
+    """The value of a parameter in words. A default of None follows from other parameters."""
     if isinstance(value, bool):
         return "on" if value else "off"
     return "derived" if value is None else show(name, value)

@@ -31,6 +31,10 @@ def upgrade_study(stored: dict[str, Any]) -> None:
     if "hidden_objectives" not in stored:
         names = {*(note["name"] for note in notes), *constraints}
         stored["hidden_objectives"] = sorted(names & {*OVER_USERS_NAMES, *COLUMNS})
+    measured, columns = [note for note in notes if not note.get("searched")], stored.get("ranked_by", ())
+    if len(measured) == len(columns):  # up to release 0.6.0, only this list named the metrics of the objectives
+        for note, column in zip(measured, columns, strict=True):
+            note.setdefault("column", column)
     for note in notes:  # earlier releases took the mean of few trials, whichever statistic was declared
         if any(each["objectives"][note["name"]].get("method") == "t" for each in stored.get("finalists", ())):
             note["statistic"] = "mean"

@@ -19,6 +19,7 @@ from sklearn.isotonic import IsotonicRegression
 
 from bench.execution.worker import run_one
 from bench.results.store import Row
+from bench.spec.study_options import Sampler
 from bench.tune import Study, TuneOptions
 from bench.tune.confirming import Contest
 from bench.tune.fit.space import round_values
@@ -119,18 +120,20 @@ class Grid:
         self._judge(study)
 
     def _judge(self, study: Study) -> None:
-        """Neighbours steady each other: the risk only falls with the value, and the safe costs lie on a line."""
-        (bound,) = study.constraints
+        """Neighbours steady each other: the risk changes in one direction, and the safe costs lie on a line."""
+        (bound,), objective = study.constraints, study.objectives[0]
         broken = [fmean(broken_flags(own, bound) or [True]) for own in self.trials]
-        risks = IsotonicRegression(increasing=False).fit_transform(self.values, broken)
-        self.holds = risks <= (bound.tolerated or RARE)
-        values, costs = np.array(self.values), np.array([value(own, study.objectives[0]) for own in self.trials])
-        self.costs = np.polyval(np.polyfit(values[self.holds], costs[self.holds], 1, w=1 / values[self.holds]), values)
+        risks = IsotonicRegression(increasing=objective.maximise).fit_transform(self.values, broken)
+        self.holds = risks <= (bound.tolerated or RARE) + 1e-9
+        values, costs = np.array(self.values), np.array([value(own, objective) for own in self.trials])
+        line = np.polyval(np.polyfit(values[self.holds], costs[self.holds], 1, w=1 / values[self.holds]), values)
+        self.costs = 1 / line if objective.maximise else line
 
     def drawn(self, study: Study, seed: int) -> Study:
         """With a range of its own, because one of the evenly spread first candidates may happen to be the best."""
         random, ends = Random(seed), len(self.values) // 6
-        low = random.choice(self.values[: min(ends, int(self.holds.argmax()) // 2)])
+        below_best = int(np.where(self.holds, self.costs, np.inf).argmin()) // 2
+        low = random.choice(self.values[: max(1, min(ends, below_best))])
         narrowed = replace(study.parameters[self.name], low=low, high=random.choice(self.values[-ends:]))
         return replace(study, parameters={self.name: narrowed}, seed=seed)
 
@@ -167,13 +170,22 @@ def _measured(study: Study, point: dict[str, float], seed: int) -> Measurement:
 @click.argument("names", nargs=-1, type=click.Choice(list(STUDIES)))
 @click.option("--seeds", default=20, help="Trials of each value of a grid.")
 @click.option("--studies", default=20, help="Studies of each grid and sampler.")
-def main(names: tuple[str, ...], seeds: int, studies: int) -> None:
+@click.option("--first", default=101, help="The first draw. The sampler's constants were chosen on those below 100.")
+@click.option("--sampler", "samplers", multiple=True, default=("tpe", "fit"))
+@click.option(
+    "--cache", type=click.Path(file_okay=False, path_type=Path), help="A folder that keeps the grids' trials."
+)
+def main(
+    names: tuple[str, ...], seeds: int, studies: int, first: int, samplers: tuple[Sampler, ...], cache: Path | None
+) -> None:
     print(HEADING)
+    if cache is not None:
+        cache.mkdir(parents=True, exist_ok=True)
     for name in names or STUDIES:
-        grid = Grid(resolve(STUDIES[name], TuneOptions(runtime="sim")), seeds)
-        for sampler in ("tpe", "fit"):
+        grid = Grid(resolve(STUDIES[name], TuneOptions(runtime="sim")), seeds, cache and cache / f"{name}.json")
+        for sampler in samplers:
             study = resolve(STUDIES[name], TuneOptions(sampler=sampler))
-            found = [grid.outcome(grid.drawn(study, 101 + number)) for number in range(studies)]
+            found = [grid.outcome(grid.drawn(study, first + number)) for number in range(studies)]
             print(row_of(f"{name}, {sampler}", found), flush=True)
 
 

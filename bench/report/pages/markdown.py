@@ -52,17 +52,24 @@ def write_markdown(
     return out
 
 
-def text(result: SweepResult, kept: Kept, figures: Sequence[tuple[str, str, str]] = ()) -> str:
-    """The Markdown. ``figures``: (title, caption, address)."""
+def text(
+    result: SweepResult,
+    kept: Kept,
+    figures: Sequence[tuple[str, str, str]] = (),
+    *,
+    top: Opening | None = None,
+    paste: str = "",
+) -> str:
+    """The Markdown. ``figures``: (title, caption, address). A study gives its own ``top``, and its configuration."""
     trial = single_trial.only(result)
     parts = [f"## {plain(result.description.question)}"]
     if trial is not None and (headline := harm.headline(trial)) is not None:
         parts.append(f"**{headline.word}**{plain(headline.caveat)}")
-    top = kept.opening(result)
+    top = top or kept.opening(result)
     lead, *below = first_screen(top)
     parts += [lead, f"To decide: {_code(top.command)}" * bool(top.command), *below]
     parts += [f"⚠️ {plain(line)}" for line in top.warnings if trial is None]
-    parts += plots(figures[:1])
+    parts += [f"```\n{paste}\n```" * bool(paste), *plots(figures[:1])]
     parts.append(" · ".join(plain(words) for words, _ in model.totals(result)))
     broken, total = violations.listed(result)
     if broken:

@@ -58,7 +58,7 @@ KEPT = 8
 """Reports kept in memory."""
 SCRIPTS = (
     '{% include "table.js" %}\n{% include "pointer.js" %}',  # report.html
-    '{% include "table.js" %}',  # study.html, answer.html
+    '{% include "table.js" %}',  # answer.html
     '{% include "index.js" %}',
 )
 """What stands between the ``<script>`` tags of the templates."""

@@ -210,7 +210,8 @@ def _replay(row: Row, folder: Path, write: bool) -> str:
     """
     if (folder / "result.json").is_file():
         return f"bench replay {shlex.quote(str(folder))}"
-    if mirror.is_mirrored(folder) or (has_bulk(row.result.spec) and (folder / "sweep.json").is_file()):
+    by_key = mirror.is_mirrored(folder) or (folder / "study.json").is_file()
+    if by_key or (has_bulk(row.result.spec) and (folder / "sweep.json").is_file()):
         return shlex.join(["bench", "replay", mirror.shown(folder), "--trial", row.key])
     file = folder / "violations" / f"{row.key}.json"
     if write and not file.is_file():

@@ -39,8 +39,10 @@ PROPOSING = (Attitude(1.0, 0.5), Attitude(2.0, 0.7), Attitude(0.5, 0.8), Attitud
 """Proposals take turns. An even chance halves the doubt about where a bound begins, and the others probe both sides."""
 SURE_OF_ONE, SURE_OF_SEVERAL = 0.7, 0.9
 """For a finalist, by the number of parameters. With several, the fit ignores its doubt about a bound's direction."""
-MARGIN = 0.07
-"""The share of an objective that a finalist gives up to stay clear of an event."""
+TRUST = 0.95
+"""The probability with which a finalist that passes truly keeps the rules, as a share of the highest anywhere."""
+HOPELESS = 0.05
+"""A setting whose chance of keeping the rules is no higher than this is not worth fresh trials."""
 RECENT = 8
 """A large space is searched more densely around so many of the latest candidates."""
 NEAR = 0.2
@@ -90,24 +92,25 @@ class Model:
         for part in (seeds[at : at + size] for at in range(0, len(seeds), size)):
             self.observations.append(Observation.of(point, [each for each in found if each.seed in part], self.study))
 
-    def fit(self, *, beyond_doubt: bool = False) -> None:
-        """Fit all curves again. With ``beyond_doubt``, a rule is kept only if the fresh trials prove it."""
+    def fit(self, *, proven_by: int = 0) -> None:
+        """Fit all curves again. With ``proven_by``, a bound is kept only if so many fresh trials prove it."""
         places = self.space.coordinates([each.point for each in self.observations])
         rules = dict.fromkeys(rule for each in self.observations for rule in each.checks)
         # Threads gain nothing on small matrices, and their number would change the rounding, and so the proposals.
         with self._threads.limit(limits=1):
             for at, cost in enumerate(self.costs):
                 cost.fit(places, [each.objectives[at] for each in self.observations])
-            self.risks = {rule: risk for rule in rules if (risk := self._risk(rule, places, beyond_doubt))}
+            self.risks = {rule: risk for rule in rules if (risk := self._risk(rule, places, proven_by))}
 
-    def _risk(self, rule: Rule, places: Floats, beyond_doubt: bool) -> Risk | None:
+    def _risk(self, rule: Rule, places: Floats, proven_by: int) -> Risk | None:
         """None if nothing suggests that the rule could rule out one setting rather than another."""
         rows = [at for at, each in enumerate(self.observations) if rule in each.checks]
         checks = [self.observations[at].checks[rule] for at in rows]
         if not any(each.broken for own in checks for each in own):
             return None
         fresh = Confirmation(self.study.confirm, tolerated_in(checks))
-        fresh = fresh.beyond_doubt() if beyond_doubt and rule.constraint else fresh
+        if proven_by and rule.constraint and fresh.tolerated:
+            fresh = Confirmation(proven_by, fresh.tolerated).beyond_doubt()
         if Level.suits(rule, checks):
             surface = self._surfaces.setdefault(rule, Surface(self._dimensions))
             return Level(rule, places[rows], checks, fresh, surface)
@@ -137,25 +140,35 @@ class Model:
         if failed:
             reached = self._chances(self.space.coordinates(failed)).max() / outlook.chances.max()
             sure = (1 + min(1.0, max(sure, reached))) / 2
-        at = self._best(outlook, Attitude(0.0, sure), aim)
-        return None if at is None else outlook.points[self._with_margin(outlook, at)]
+        return self._finalist(outlook, sure, aim)
 
     def rival(self, point: Point) -> Point | None:
         """The favourite among the settings with another value of a choice, which no curve connects with this one."""
         choices = [name for name in self.space.values if name not in self.space.numeric]
         outlook = self._outlook()
         outlook.available &= np.array([any(each[name] != point[name] for name in choices) for each in outlook.points])
-        at = self._best(outlook, Attitude(0.0, SURE_OF_SEVERAL), self.aims[0])
-        return None if at is None else outlook.points[self._with_margin(outlook, at)]
+        return self._finalist(outlook, SURE_OF_SEVERAL, self.aims[0])
 
-    def _with_margin(self, outlook: _Outlook, best: int) -> int:
-        """Of the settings that are almost as good, the least likely to have an event. Trials miss a rare one."""
-        events = [risk.chance(outlook.places) for risk in self.risks.values() if isinstance(risk, Event)]
-        safety = np.min([np.ones(len(outlook.points)), *events], axis=0)
-        near = (outlook.costs <= outlook.costs[:, [best]] + MARGIN).all(axis=0)
-        safer = outlook.available & near & (safety > safety[best] + 0.01) & (outlook.chances > outlook.chances[best])
-        found = self._best(replace(outlook, chances=safety, available=safer), Attitude(0.0, 0.99), 0)
-        return best if found is None else found
+    def _finalist(self, outlook: _Outlook, sure: float, aim: int | None) -> Point | None:
+        """The best setting with that chance whose fresh trials, if they pass, show that it truly keeps the rules."""
+        events = [risk.trust(outlook.places) for risk in self.risks.values() if isinstance(risk, Event)]
+        trust = np.min([np.ones(len(outlook.points)), *events], axis=0)
+        likely = outlook.available & (outlook.chances >= sure * outlook.chances[outlook.available].max(initial=0.0))
+        trusted = likely & (trust >= TRUST * trust[likely].max(initial=0.0))
+        at = self._best(replace(outlook, available=trusted), Attitude(0.0, 0.0), aim)
+        at = self._best(outlook, Attitude(0.0, sure), aim) if at is None else at  # none of those is valid
+        return None if at is None else outlook.points[at]
+
+    def margin(self) -> float:
+        """The share of the first objective that the favourite gives up, against the best setting that may pass."""
+        outlook, favourite = self._outlook(), self.favourite(self.aims[0])
+        at = self._best(outlook, Attitude(0.0, HOPELESS), self.aims[0])
+        return 0.0 if at is None or favourite is None else self.gain(outlook.points[at], favourite)
+
+    def gain(self, point: Point, over: Point) -> float:
+        """By what share one setting is expected to be better than another in the first objective."""
+        own, other = self.costs[0].predict([point, over], self.space.coordinates([point, over]))[0]
+        return float(other - own)
 
     def chance(self, point: Point) -> float:
         """That the fresh trials of a setting keep the rule which they are most likely to break."""

@@ -35,6 +35,8 @@ EVIDENCE = 100.0
 """The weight of a trial against the regression's penalty. Releases of scikit-learn name the penalty differently."""
 FAR = 8
 """A metric that is more than this factor away from its bound is fitted as if it were not. That flattens a cliff."""
+RARE = 0.05
+"""An event that no trial may have is truly avoided if it occurs in at most this share of all runs."""
 BAND = np.array([0.05, 0.5, 0.95])
 """The quantiles of a curve that a plot shows."""
 
@@ -79,13 +81,21 @@ class Event:
         likelihood = np.log(np.where(broken, shares, 1 - shares)).sum(axis=1)
         self._weights = np.repeat(USUAL, len(SCORES)) * np.exp(likelihood - likelihood.max())
         self._weights /= self._weights.sum()
-        self._chances = self._weights @ _kept(math.floor(fresh.tolerated * fresh.trials + 1e-9), fresh.trials)
+        kept = _kept(math.floor(fresh.tolerated * fresh.trials + 1e-9), fresh.trials)
+        self._chances = self._weights @ kept
+        self._trust = self._weights @ (kept * _within(max(RARE, fresh.tolerated))) / np.maximum(self._chances, 1e-300)
 
     def chance(self, places: Floats) -> Floats:
         """Of keeping the rule. While every trial has broken it, the best hope lies far from all of them."""
         if self._everywhere:
             return np.asarray(ACCIDENT * cdist(places, self._places).min(axis=1) ** 4)
         return np.asarray(np.interp(self._scores(places), SCORES, self._chances))
+
+    def trust(self, places: Floats) -> Floats:
+        """The probability that a setting truly keeps the rule, if its fresh trials do."""
+        if self._everywhere:
+            return np.ones(len(places))
+        return np.asarray(np.interp(self._scores(places), SCORES, self._trust))
 
     def band(self, places: Floats) -> Floats:
         """The share of trials that break it, at each quantile of :data:`BAND`."""
@@ -116,6 +126,12 @@ def _shares(scores: Floats) -> Floats:
 def _kept(allowed: int, trials: int) -> Floats:
     """The probability of at most so many events in so many trials, for :func:`_shares` at all scores."""
     return np.asarray(bdtr(allowed, trials, _shares(SCORES)))
+
+
+@functools.lru_cache(maxsize=8)
+def _within(tolerated: float) -> Floats:
+    """Whether the share of :func:`_shares` is tolerated, at all scores."""
+    return np.asarray(_shares(SCORES) <= tolerated)
 
 
 class Level:

@@ -9,19 +9,25 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 from itertools import cycle
 
+import numpy as np
+
+from ...stats.intervals import share
 from .. import metrics
-from ..confirming import Again, Contest, GoesOn, Measure, defaults_of, on_fresh_seeds
+from ..confirming import Again, Contest, GoesOn, Measure, defaults_of, kept, on_fresh_seeds
 from ..declarations import Point, Searched
 from ..log import Measurement, same_point
+from ..outcome import Kept
 from ..search import Candidate, Search, finalists, same_setting, with_aside
 from ..starts import starts
 from ..study import Study
 from ..unresolved import best_in_doubt
 from ..width import Generations
-from .model import Model
+from .model import HOPELESS, Model
 
-HOPELESS = 0.05
-"""After a finalist has failed, another is measured only if it has more than this chance."""
+WORTH = 0.1
+"""A search or a confirmation gets more trials only if this share of the first objective is at stake."""
+PATIENCE = 4
+"""A finalist gets up to so many times its fresh trials to prove a bound."""
 
 
 def run(
@@ -30,16 +36,16 @@ def run(
     told: Callable[[Search], None] = lambda _: None,
     generations: Generations | None = None,
 ) -> Search:
-    """Try as many candidates as the study asks for, and add their trials to the model.
+    """Try as many candidates as the study asks for, or more if they are noisy, and add their trials to the model.
 
     The arguments are those of :func:`bench.tune.search.run`.
     """
     study, search, generation = model.study, Search(), 0
     generations = generations or Generations(study)
     first = _first(model)
-    while (done := len(search.candidates)) < study.candidates:
+    while (done := len(search.candidates)) < (total := _total(model, done)):
         size = generations.size(generation, max(0, len(first) - done), study.candidates - len(first))
-        size = min(size, study.candidates - done)
+        size = min(size, total - done)
         if not (points := first[done : done + size] or model.proposals(size)):
             break
         measured = _measured(study, points, done, measure)
@@ -51,6 +57,14 @@ def run(
         generation += 1
         told(search)
     return search
+
+
+def _total(model: Model, done: int) -> int:
+    """The number of proposals. More follow as long as noise forces the favourite to leave a wide margin."""
+    asked, most = model.study.candidates, model.study.most_candidates
+    if not asked <= done < most or all(each.broke(model.risks) for each in model.observations):
+        return asked
+    return most if model.margin() > WORTH else asked
 
 
 def _first(model: Model) -> list[Point]:
@@ -78,13 +92,18 @@ def confirmed(model: Model, search: Search, measure: Measure, goes_on: GoesOn = 
     setting with another choice, such as another protocol, is measured.
     """
     study, failed = model.study, list[Point]()
-    favourites = [point for aim in model.aims[: study.finalists] if (point := model.favourite(aim))]
+    favourites = [point for aim in model.aims[: study.finalists] if (point := _favourite(model, aim))]
     favourites = _modest(model) or favourites or [each.point for each in finalists(search, study)[:1]]
     rivals = [rival for each in favourites[:1] if (rival := model.rival(each)) and model.chance(rival) > HOPELESS]
     first = [*favourites, *rivals, *(each.point for each in best_in_doubt(search, study))]
     rows = _extended([], [*defaults_of(study, search), *_rows(first, search, study)], model, measure)
     point = next(iter(favourites), None)
-    while point is not None and _failed(point, rows, model):
+    while point is not None:
+        rows = [
+            _settled(row, model, measure, goes_on) if same_setting(row.point, point, study) else row for row in rows
+        ]
+        if not _failed(point, rows, model):
+            break
         failed.append(point)
         point = _successor(failed, rows, model)
         if point is not None and not goes_on():
@@ -93,6 +112,42 @@ def confirmed(model: Model, search: Search, measure: Measure, goes_on: GoesOn = 
             rows = _extended(rows, _rows([point], search, study), model, measure)
     model.fit()
     return [replace(row, name=row.name or f"#{len(search.candidates) + at}") for at, row in enumerate(rows)]
+
+
+def _favourite(model: Model, aim: int | None, failed: Sequence[Point] = ()) -> Point | None:
+    """The best setting whose fresh trials should prove its bounds. It may need more of them, if that gains enough.
+
+    The judge passes over a setting whose trials leave a bound in doubt, if those of another do not.
+    """
+    found = []
+    for trials in (model.study.confirm, PATIENCE * model.study.confirm):
+        model.fit(proven_by=trials)
+        found.append(model.favourite(aim, failed))
+    quick, patient = found
+    if patient is not None and quick is not None and aim == 0 and model.gain(patient, quick) > WORTH:
+        return patient
+    return quick
+
+
+def _settled(row: Again, model: Model, measure: Measure, goes_on: GoesOn) -> Again:
+    """A finalist with further fresh seeds, for as long as they may prove a bound that its trials leave in doubt."""
+    study = model.study
+    for done in range(study.confirm, PATIENCE * study.confirm, study.confirm):
+        left = PATIENCE * study.confirm - done
+        doubts = [each for each in kept(row.found, study).values() if each.word != "holds"]
+        if not doubts or not all(_provable(each, left) for each in doubts) or not goes_on():
+            break
+        more = measure([(row.point, study.fresh_seed(done + number + 1)) for number in range(study.confirm)])
+        row = replace(row, found=(*row.found, *more))
+        if study.inside(row.point):
+            model.add(row.point, more)
+    return row
+
+
+def _provable(bound: Kept, more: int) -> bool:
+    """Whether so many more trials would show that a bound holds, if they broke it half as often as is tolerated."""
+    broken, trials = bound.broken + int(more * bound.tolerated / 2), bound.trials + more
+    return bound.word in ("likely", "unlikely") and share(np.arange(trials) < broken).high <= bound.tolerated
 
 
 def _modest(model: Model) -> list[Point]:
@@ -110,9 +165,7 @@ def _successor(failed: Sequence[Point], rows: Sequence[Again], model: Model) -> 
     """The next finalist, if it has a chance of being confirmed and of improving on the one that leads."""
     winner = Contest(rows, model.study).winner
     leader = None if winner is None or _failed(rows[winner].point, rows, model) else rows[winner].point
-    # The judge passes over a setting whose trials leave a bound in doubt, if those of another do not.
-    model.fit(beyond_doubt=leader is not None)
-    point = model.favourite(model.aims[0], failed)
+    point = _favourite(model, model.aims[0], failed)
     if point is None or model.chance(point) <= HOPELESS:
         return None
     return point if leader is None or not model.study.inside(leader) or model.gains(point, leader) else None

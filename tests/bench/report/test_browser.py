@@ -394,20 +394,20 @@ def test_the_page_of_bench_check(tab: Page, tmp_path: Path) -> None:
 
 def test_the_page_of_a_study(tab: Page, tmp_path: Path) -> None:
     from bench.tune import TuneOptions, tune
-    from bench.tune.page import render as render_study
+    from bench.tune.exports import write_report
 
     from ..tune import studies
 
     found, folder = tune(studies.study(candidates=8, confirm=4), TuneOptions(out=tmp_path, jobs=1, plain=True))
-    page = render_study(found, folder, folder / "report.html")
+    (page,) = write_report(found, folder)
     clean(tab, page)
     tab.look()
     tab.open(page.as_uri())
     assert "recommended" in tab.run("document.querySelector('.decision tbody tr').innerText")
     tab.open("about:blank")
-    tab.open(page.as_uri() + "#finalists")
-    first = "document.querySelector('#finalists tbody tr')"
-    assert tab.run(f"{first}.innerText").split()[1] == "recommended"
+    tab.open(page.as_uri() + "#tried")
+    first = "document.querySelector('#tried tbody tr')"
+    assert tab.run(f"{first}.innerText").split()[-1] == "recommended"
     assert tab.run(f"{first}.getBoundingClientRect().right") <= 1280
 
 

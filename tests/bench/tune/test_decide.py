@@ -180,7 +180,7 @@ def test_a_study_of_an_earlier_release_has_no_form() -> None:
 
 def test_the_plot_and_the_tables_of_an_undecided_study_recommend_nothing(tmp_path: Path) -> None:
     html = page(run(sizes(1.0, 1.3, spread=0.2), tmp_path).result, tmp_path)
-    assert "Ringed: leads so far" in html and ">recommended" not in html
+    assert "<small>leads so far</small>" in html and ">recommended" not in html
 
 
 def with_shared_luck(size: float, spread: float, seed: int) -> dict[str, float]:
@@ -198,7 +198,7 @@ def test_a_page_shows_the_stored_words_for_a_bound(tmp_path: Path) -> None:
     found = run(sizes(1.0, 20.0, spread=0.1), tmp_path, want="cost <= 5").result
     assert found.labels == {found.constraints[0]: "cost above 5"}
     relabelled = msgspec.structs.replace(found, labels={found.constraints[0]: "too costly"})
-    assert "ruled out because of too costly" in page(relabelled, tmp_path)
+    assert ">too costly</td>" in page(relabelled, tmp_path)
     earlier = {name: value for name, value in msgspec.to_builtins(found).items() if name != "labels"}
     (tmp_path / "study.json").write_bytes(msgspec.json.encode(earlier))
     assert type(found).load(tmp_path).labels == found.labels

@@ -12,8 +12,8 @@ from bench.report.pages import index
 from bench.trial import Result, Trial
 from bench.tune import Choice, Constraint, Objective, TuneOptions, tune
 from bench.tune.outcome import StudyResult
-from bench.tune.page import finalist_table
 from bench.tune.study import FRESH
+from bench.tune.tables import comparison
 
 from ..sweep.fake import result
 from . import fake
@@ -54,8 +54,8 @@ def test_the_first_line_of_the_answer_has_the_harm(tmp_path: Path, monkeypatch: 
     found = tuned(tmp_path, monkeypatch, constraints=OWN_BOUND)
     assert found.answer[0].startswith("Choose speed 0.7")
     assert found.answer[0].endswith("This setting did harm in 5 of 5 trials: 10 of 50 updates lost.")
-    remark = finalist_table(StudyResult.load(tmp_path)).rows[0][1]
-    assert (remark.text, remark.look) == ("recommended, with harm", "remark amber")
+    first = comparison(StudyResult.load(tmp_path)).rows[0]
+    assert first.recommended and "in 5 of 5 trials: 10 of 50 updates lost" in [each.text for each in first.metrics]
     assert index.entry(tmp_path).caveat == "harm"
 
 

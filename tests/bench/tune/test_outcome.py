@@ -20,10 +20,10 @@ from bench.tune import Choice, Constraint, Default, Objective, Real, Study, Stud
 from bench.tune.advice import spanned, text_of
 from bench.tune.api import exit_code
 from bench.tune.confirming import Again, Contest, kept
+from bench.tune.front_plot import front_panels
 from bench.tune.log import Measurement
 from bench.tune.outcome import Estimate, Finalist
-from bench.tune.page import opening, render
-from bench.tune.panels import panels
+from bench.tune.page import opening, page
 from bench.workload import Workload
 
 from . import studies
@@ -54,14 +54,6 @@ def test_the_front_is_measured_again_with_intervals(result: StudyResult) -> None
     delays = [each.objectives["delay"].number for each in ordered]
     assert delays == sorted(delays, reverse=True), "less of one is more of the other"
     assert not any(each.front for each in result.finalists if not each.feasible)
-
-
-def test_the_parameter_that_matters_is_ranked_first(result: StudyResult) -> None:
-    for figure in ("cost", "delay"):
-        ranked = [each for each in result.influences if each.figure == figure]
-        assert [each.parameter for each in ranked] == ["x", "y"]
-        assert sum(each.share for each in ranked) == pytest.approx(1.0)
-        assert ranked[0].low > ranked[1].high, "by more than the candidates' luck"
 
 
 def test_the_recommendation_lies_on_the_front_and_names_what_to_set(result: StudyResult) -> None:
@@ -116,8 +108,8 @@ def test_few_combinations_with_one_objective(tmp_path: Path) -> None:
     found = done(studies.discrete, tmp_path)
     assert found.recommended is not None
     assert of(found, found.recommended).point == {"read": 1, "write": 1, "strong": True}
-    page = render(found, tmp_path, tmp_path / "r.html").read_text()
-    assert "Latency, on fresh seeds" in page
+    html = page(found, tmp_path)
+    assert "Latency by setting" in html
 
 
 @pytest.mark.long
@@ -153,8 +145,8 @@ def test_violations_are_never_recommended_and_are_kept_to_replay(tmp_path: Path)
     kept_files = list((tmp_path / "violations").glob("*.json"))
     assert len(kept_files) == found.violations
     assert any(each.excess["violations"] > 0 for each in found.tried)
-    page = render(found, tmp_path, tmp_path / "r.html").read_text()
-    assert f"{found.violations} violated a safety property" in page
+    html = page(found, tmp_path)
+    assert f"{found.violations} violations" in html and f"bench replay {tmp_path} --trial" in html
 
 
 @pytest.mark.long
@@ -164,8 +156,8 @@ def test_violations_of_liveness_only_rule_their_candidates_out(tmp_path: Path) -
     assert found.stuck > 0 and found.violations == 0 and exit_code(found) == 0
     assert not (tmp_path / "violations").exists()
     assert any(each.excess["violations of liveness"] > 0 for each in found.tried)
-    page = render(found, tmp_path, tmp_path / "r.html").read_text()
-    assert "no safety property violated" in page and f"{found.stuck} violated liveness" in page
+    html = page(found, tmp_path)
+    assert f"{found.stuck} violations of liveness" in html
 
 
 @pytest.mark.long
@@ -236,16 +228,16 @@ def test_figures_are_written_for_people() -> None:
 
 
 def test_the_page_is_complete_and_made_of_study_json_alone(result: StudyResult, tmp_path: Path) -> None:
-    page = render(result, tmp_path, tmp_path / "r.html").read_text()
-    assert result.answer[0].split(":")[0] in page
-    assert page.count("<svg") == 2 and "could not be drawn" not in page
-    assert "http://" not in page.replace("http://www.w3.org", "") and '<link rel="stylesheet' not in page
-    assert "made up" in page and "What was tried" in page
+    html = page(result, tmp_path)
+    assert result.answer[0].split(":")[0] in html
+    assert html.count("<svg") == 1 and "could not be drawn" not in html
+    assert "http://" not in html.replace("http://www.w3.org", "") and '<link rel="stylesheet' not in html
+    assert "made up" in html and "What was tried" in html
 
 
 def test_the_name_of_a_default_covers_no_finalist(result: StudyResult) -> None:
     def name_and_scale(of: StudyResult) -> tuple[Bbox, Transform]:
-        figure = panels(of)[0].draw()
+        figure = front_panels(of)[0].draw()
         figure.draw_without_rendering()
         name = next(each for each in figure.axes[0].texts if each.get_text() == "shy")
         return Text.get_window_extent(name), figure.axes[0].transData  # without the line to its diamond

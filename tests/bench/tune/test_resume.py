@@ -74,7 +74,7 @@ def test_after_sigkill_no_trial_is_repeated_and_the_result_is_the_same(
     whole, _ = tune(studies.study(candidates=24, confirm=6), TuneOptions(out=tmp_path / "whole", jobs=1, plain=True))
     resumed = StudyResult.load(folder)
     assert resumed.tried == whole.tried
-    assert (resumed.answer, resumed.finalists, resumed.influences) == (whole.answer, whole.finalists, whole.influences)
+    assert (resumed.answer, resumed.finalists) == (whole.answer, whole.finalists)
     assert len(resumed.sittings) == len(kills) + 1
 
 

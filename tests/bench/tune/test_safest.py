@@ -17,7 +17,6 @@ from bench.tune.goals import wished
 from bench.tune.log import Measurement
 from bench.tune.page import opening
 from bench.tune.scripts import load
-from bench.tune.stability import stability
 from bench.tune.study import SEEN, YOURS
 
 from .studies import answer
@@ -89,8 +88,6 @@ def test_quorums_that_do_not_overlap_must_be_shown_to_be_within_the_bound(bound:
         )
     ]
     assert recommended(rows, study) == expected
-    best = next(each for each in Contest(rows, study).finalists() if each.name == expected)
-    assert stability(Contest(rows, study), best, draws=10).same == 10
 
 
 def test_an_extrapolated_rate_counts_with_its_interval() -> None:

@@ -69,7 +69,7 @@ def test_a_command_a_script_and_a_study_agree_on_the_same_trials(
         for group in summary.groups:
             found, same = group.estimate(measure("p50_s")), of_study[group.point["read_level"]]
             assert found is not None and (found.value, found.low, found.high) == (same.value, same.low, same.high)
-    assert "but had stale reads" in text(run)
+    assert "Read level 1 had stale reads" in text(run)
     scores = opening(run.result, run.folder).scores
     assert scores is not None and "harm: stale reads" in [column.name for column in scores.columns]
 
@@ -91,7 +91,7 @@ def test_an_undetected_outage_is_an_upper_bound(tmp_path: Path, want: str | None
         assert run.best is None
     else:
         assert all(each.objectives["outage"].number > 0.15 for each in run.result.finalists)
-        assert "less than" in text(run)
+        assert "< " in text(run)
 
 
 def test_a_closed_loop_meets_no_bound_on_latency_that_its_outage_exceeds(tmp_path: Path) -> None:
