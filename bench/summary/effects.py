@@ -98,6 +98,7 @@ class Effects:
     def metrics(self) -> list[Measure]:
         """Those that show the effects, in the order in which an answer states them."""
         names = [SHOWN_BY.get(name, name) for name in self.outcomes if self.usual(name)]
+        names += [THROUGHPUT] * (OVERLOAD in self.outcomes and self.usual(OVERLOAD))
         if self.service_differs:
             names.insert(0, LOSS if all(group.estimate(measure(LOSS)) for group in self.service) else LONGEST_OUTAGE)
         changed = (each.measure for trend in self.trends for each in self.main_changes(trend))
@@ -171,6 +172,7 @@ def by_importance(
             metric in focus and metric.built_in not in SPEED,
             metric.built_in in OUTAGES,
             metric.built_in not in (*SPEED, MESSAGES),
+            metric.built_in == THROUGHPUT,
             metric in focus,
             is_by_kind(metric),
         )

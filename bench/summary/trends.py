@@ -118,7 +118,7 @@ def trends_of(groups: Sequence[Group], measures: Sequence[Measure], proven: Prov
     ``measures`` has the most important metric first.
     """
     groups = in_order(groups)
-    lines = {axis: found for axis in groups[0].point if (found := _longest_lines(axis, groups))}
+    lines = {axis: own for axis in groups[0].point if (own := _longest_lines(axis, groups))}
     of_an_axis = EFFECTS.among(len(lines))
     trends = []
     for axis, own in lines.items():

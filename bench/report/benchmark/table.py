@@ -33,6 +33,7 @@ MOST_ROWS, HANDFUL = 40, 12
 MOST_VALUES = 100
 """Nobody types more values of one axis, or reads a row for each."""
 STALE = "A read is stale if it misses a write that was acknowledged, or that another read returned, before it began."
+CAPACITY_LEGEND = "A capacity's brackets reach up to a rate that did not hold. Latencies are measured at the capacity."
 DAGGER = "†"
 _MISSING = Cell("not measured", look="faint")
 
@@ -213,14 +214,14 @@ def legend_of(groups: Sequence[Group], cells: Sequence[Cell]) -> str:
     kinds = dict.fromkeys("their range" if interval(range(size)).level < LEVEL else "a 95% interval" for size in sizes)
     said = [f"Medians over trials, with {' or '.join(kinds)} in brackets."] * bool(kinds and brackets)
     if any(each.capacity for group in groups for each in group.trials):
-        said = ["A capacity's brackets reach up to a rate that did not hold. Latencies are measured at the capacity."]
+        said = [CAPACITY_LEGEND]
     return " ".join([*said, *_worst_of(groups), *_marks(cells)])
 
 
 def short_legend_of(groups: Sequence[Group], cells: Sequence[Cell]) -> str:
     """For a terminal, whose line of conditions says what the brackets are: what would be misread without it."""
     searched = any(each.capacity for group in groups for each in group.trials)
-    said = ["A capacity's brackets reach up to a rate that did not hold."] * searched + _worst_of(groups)
+    said = [CAPACITY_LEGEND] * searched + _worst_of(groups)
     said += ["* omits an outage."] * any(cell.text.endswith("*") for cell in cells)
     said += [f"{DAGGER} lasted until a fault ended."] * any(DAGGER in cell.text for cell in cells)
     return " ".join(said)

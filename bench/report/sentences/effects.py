@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 
 from ...metrics.catalog import OUTAGE, STALENESS, UNSERVED
 from ...metrics.longest_outage import had_fault
@@ -12,42 +12,23 @@ from ...stats.contest import UNDECIDED
 from ...stats.significance import FEWEST
 from ...stats.wording import quoted
 from ...summary import Group, Measure, Summary, measure
-from ...summary.cells import CONDITIONS, conditions_of, point_text, split_by
+from ...summary.cells import CONDITIONS, conditions_of, point_text
 from ...summary.effects import MOST_CHANGES, Effects, kind_of
 from ...summary.focus import MESSAGES
 from ...summary.promises import STALE, survives_a_region, tolerated
-from ...summary.service import (
-    DOWN,
-    NO_READS,
-    NO_WRITES,
-    PARTLY,
-    READS_ONLY,
-    RECOVERS,
-    STOPPED,
-    WRITES_ONLY,
-    stopped_trials,
-)
 from ...summary.trends import Change, Trend, factor_between, follows_the_load, is_ordered, largest_change
 from ...units import listed, plural
-from .cell_names import COUNTED, axes_text, cells_text, either, failures_text
+from .cell_names import COUNTED, axes_text, cells_text
 from .numbers import value_text
 from .phrases import NAMED, Stated, as_sentence, at_point, fault_of, noun_of, outcome_noun, value_of
+from .service import service_text
 from .wording import TIMES
 
 SMALL = (0.05, 0.1, 0.2)
 """The shares that a change is said to stay below."""
-CONTINUES = "service continues"
 UNCLEAR = "shows no clear change"
 PER = {"mistake_rate": " per pair and second"}
 """The units that neither a value nor the noun of its metric has."""
-STOPS = {
-    DOWN: "service stops",
-    PARTLY: "some requests wait or fail",
-    READS_ONLY: "only reads are served",
-    WRITES_ONLY: "only writes are served",
-    NO_WRITES: "writes stop",
-    NO_READS: "reads stop",
-}
 
 
 def effects_text(summary: Summary, stated: Stated, room: int) -> list[str]:
@@ -56,12 +37,12 @@ def effects_text(summary: Summary, stated: Stated, room: int) -> list[str]:
     usual = [name for name in effects.outcomes if effects.usual(name)]
     harms = [name for name in usual if measure(name).harm]
     said = [*_never_served(summary), *(_outcome(name, summary, stated) for name in harms[:MOST_CHANGES])]
-    said += _service(effects)[: max(1, room - len(said))] if effects.service_differs else []
+    said += service_text(effects)[: max(1, room - len(said))] if effects.service_differs else []
     for name in [each for each in usual if each not in harms][: max(not said, room - len(said) - 1)]:
         said.append(_outcome(name, summary, stated))
     # What all cells suffer is no effect, but a reader must not take the effects for those of a sound system.
     everywhere = [name for name in effects.unavoidable if name != UNSERVED or not effects.service]
-    last = _service(effects)[:1] if not effects.service_differs else []
+    last = service_text(effects)[:1] if not effects.service_differs else []
     room -= bool(last)
     # Beside a service that stops, the speed along each of several axes is left to the table.
     if not effects.service_differs or len(effects.groups[0].point) == 1 or effects.asked:
@@ -124,7 +105,7 @@ def further_effects(summary: Summary, stated: Stated, room: int) -> list[str]:
     return said[: max(0, room)]
 
 
-# --- service and bad outcomes ---------------------------------------------------------------------------------------
+# --- bad outcomes ---------------------------------------------------------------------------------------------------
 
 
 def _never_served(summary: Summary) -> list[str]:
@@ -134,42 +115,6 @@ def _never_served(summary: Summary) -> list[str]:
     if not silent or len(silent) == len(summary.leading):
         return []
     return [f"No request of the load was served with {cells_text(silent, summary.leading)}."]
-
-
-def _service(effects: Effects) -> list[str]:
-    """A sentence for each set of conditions, or for each state if there are no settings."""
-    if not (states := effects.service):
-        return []
-    conditions = conditions_of(effects.groups)
-    parts = split_by(conditions, list(states))
-    parts.sort(key=lambda part: sum(states[group] in STOPPED for group in part))
-    by_clause: dict[str, list[str]] = {}
-    for part, where in zip(parts, failures_text(parts, conditions), strict=True):
-        by_clause.setdefault(_who_serves(part, states), []).append(where)
-    said = []
-    # Where the settings differ comes first, and where nothing happens to any of them last.
-    for clause, places in sorted(by_clause.items(), key=lambda each: (" only " not in each[0], CONTINUES in each[0])):
-        if len(places) == len(parts) > 1:
-            places = ["under every condition"]
-        places[NAMED:] = [f"under {plural(len(places) - NAMED, 'more condition')}"] * (len(places) > NAMED)
-        said.append(as_sentence(f"{either(places)}, {clause}"))
-    return said
-
-
-def _who_serves(cells: Sequence[Group], states: Mapping[Group, str]) -> str:
-    serving = [group for group in cells if states[group] not in STOPPED]
-    everywhere = " with every setting" * (len(cells) > 1)
-    if not serving:
-        kinds = {states[group] for group in cells}
-        return STOPS[kinds.pop() if len(kinds) == 1 else PARTLY] + everywhere
-    recovered = {states[group] == RECOVERS for group in serving}
-    verb = "continues or recovers" if len(recovered) > 1 else "recovers" if any(recovered) else "continues"
-    if len(serving) == len(cells):
-        return f"service {verb}{everywhere}"
-    full = "full " * any(states[group] != DOWN for group in cells if group not in serving)
-    during = " during the fault" * any(recovered)
-    mostly = ", though not in every trial" * any(map(stopped_trials, serving))
-    return f"{full}service {verb}{during} only with {cells_text(serving, cells)}{mostly}"
 
 
 def _outcome(name: str, summary: Summary, stated: Stated) -> str:
