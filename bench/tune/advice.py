@@ -33,7 +33,7 @@ from .confirming import NOT_HELD, OUTSIDE, Again, Contest, apart
 from .declarations import Objective, Point, Searched
 from .goals import labels_of, name_of
 from .log import harm_of
-from .outcome import Comparison, Estimate, Finalist, Kept, StudyResult, interval_name
+from .outcome import Comparison, Estimate, Finalist, Kept, interval_name
 from .search import excess
 from .study import YOURS, Study, shown_name
 from .unresolved import open_constraints
@@ -297,7 +297,7 @@ def _observed(row: Again, study: Study) -> list[str]:
 def _own_bounds(study: Study) -> list[str]:
     """Return the constraints of a script that apply beside the user's goal, who may not know of them."""
     given = {name_of(each) for each in study.bounds}
-    own = [quoted(each.name) for each in study.constraints if each.name not in given]
+    own = [f"'{each.name}'" for each in study.constraints if each.name not in given]
     return [f"Beside your goal, the script rules out {in_a_list(own)}."] * bool(own and study.want)
 
 
@@ -440,14 +440,6 @@ def gain(contest: Contest, found: Sequence[Finalist], best: Finalist, comparison
         return [_sentence(f"{_named(default)} {faults or 'meets your bounds too'}")]
     ruled_out = f" That setting {faults}." if faults else ""
     return [f"Compared with {shown_name(default.name)} ({default.settings}), {', and '.join(parts)}.{ruled_out}"]
-
-
-def other_comparisons(result: StudyResult) -> list[str]:
-    """A sentence on each default that the answer has not already compared with the recommended setting."""
-    best = next((each for each in result.finalists if each.name == result.recommended), None)
-    in_answer = None if best is None else baseline(result.finalists, best)
-    others = [each for each in result.comparisons if in_answer is None or each.default != in_answer.name]
-    return [f"Compared with {each.text}" for each in others]
 
 
 def compare(

@@ -371,7 +371,7 @@ def _execute(study: Study, options: TuneOptions, script: str, path: Path | None)
     print()
     top = opening(result, folder)
     print(f"{replace(top, rest=()).text()}\n")
-    for line in (*top.rest, *result.steps, *advice.other_comparisons(result)):
+    for line in top.rest:
         print(line)
     for line in live.answer if live is not None else ():
         print(line)

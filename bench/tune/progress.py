@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import time
 
+import msgspec
+
 from ..results.grid import Cell
 from ..results.store import Row
 from ..sweep.progress import Board, Tally, make_progress
@@ -27,7 +29,8 @@ class Progress:
         self._study = study
         self._cells: list[Cell] = []
         self._by_point: dict[str, Cell] = {}
-        metric = next(filter(None, map(metrics.column_of, (*study.objectives, *study.constraints))), "p99_s")
+        columns = [*map(metrics.column_of, study.objectives), *map(metrics.column_of, study.constraints)]
+        metric = next(filter(None, columns), "p99_s")
         self._board = Board(self._cells, metric, 0, study.runtime == "ray", searches=True)
         self._board.began = self._board.began if began is None else began
         self._shown = make_progress(self._board, plain=plain or None)
@@ -54,7 +57,8 @@ class Progress:
         self._done += 1
         if self._expected:
             self._estimate(self._done, self._expected)
-        self._shown.finished(cell, row.result)
+        computed = not row.result.protocol and row.result.error is None  # no check has judged the value of a function
+        self._shown.finished(cell, msgspec.structs.replace(row.result, verdict="none") if computed else row.result)
 
     def told(self, search: Search) -> None:
         """Count the candidates. After the first ones, say so if the study waits for a metric that no trial has."""

@@ -180,3 +180,25 @@ def test_the_best_setting_of_another_choice_is_measured_too() -> None:
     _, found, _ = run(of)
     assert {each.point["twin"] for each in found.finalists} == {"a", "b"}
     assert max(each.point["x"] for each in found.finalists) < 0.5
+
+
+def test_an_event_that_fades_out_gets_more_trials_and_a_margin() -> None:
+    """Its chance falls from 1 at the pause's half to 0 at the whole pause, which ten fresh trials cannot locate."""
+    studies = [problems.study("timeout", number) for number in range(1, 5)]
+    found = [run(each) for each in studies]
+    assert all(len(sampled.search.candidates) <= 44 for _, sampled, _ in found)
+    assert any(len(sampled.search.candidates) > 22 for _, sampled, _ in found)
+    assert sum(problems.regret(of, best) <= 0.2 for of, (best, _, _) in zip(studies, found, strict=True)) >= 3
+
+
+def scattered(x: float, seed: int) -> dict[str, float]:
+    """Every fourth seed exceeds 1, whatever the setting is."""
+    return {"cost": x, "load": 0.9 + 0.2 * (seed % 4 == 1) + seed % 7 / 100}
+
+
+def test_a_finalist_gets_seeds_until_they_prove_its_median() -> None:
+    """The 95% interval of 3 in 10 reaches 60%, and that of 5 in 20 ends at 47%."""
+    of = study(function=scattered, constraints=[Constraint("too much", "load", at_most=1.0, tolerated=0.5)])
+    _, found, _ = run(of)
+    kept = Contest(found.finalists, of).constraints[0]["too much"]
+    assert (kept.broken, kept.trials, kept.word) == (5, 20, "holds")
