@@ -12,20 +12,13 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-import pandas as pd
-
 from bench.errors import UsageError
 from bench.history.history import OK
 from bench.network import Constant, Exponential, Network
-from bench.results.answer import shown
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import comparable, filled
-from bench.sweep.panels import lines
-from bench.sweep.subsets import only
+from bench.sweep import Findings, Model, Sweep
 from bench.trial import Result, ServiceTimes, Trial
 from bench.trial.presets import commits
-from bench.units import nanoseconds, plural
+from bench.units import nanoseconds
 
 if TYPE_CHECKING:
     from bench.trial.record import RunRecord
@@ -68,31 +61,19 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     return {"commit_s": float((history.completed - history.invoked)[counted].mean()) / 1e9}
 
 
-def conclude(result: SweepResult) -> Conclusion:
+def spanner_s(participants: int, work_s: float) -> float | None:
+    """The paper's latency, which stands beside the cells whose coordinator has work."""
+    return SPANNER_MS[participants] / 1e3 if work_s and participants in SPANNER_MS else None
+
+
+def lead(found: Findings) -> str:
     """The most participants, by the coordinator's work."""
-    df = comparable(result, "commit_s")
-    df = df.assign(work=[f"{1e3 * each:g} ms per message" for each in df["work_s"]])
-    most = int(df["participants"].max())
-    took = df[df["participants"] == most].groupby("work_s")["commit_s"].mean()
-    found = [f"{shown(took[work_s], 's')} at {1e3 * work_s:g} ms" for work_s in sorted({took.idxmin(), took.idxmax()})]
-    columns = {
-        f"latency at {work}": only(statistic("commit_s", "s", "mean"), work=work) for work in df["work"].unique()
-    }
-    columns["latency in Spanner"] = statistic("spanner_s", "s", source="measured")
-    table = filled(compared(df.assign(spanner_s=df["participants"].map(SPANNER_MS) / 1e3), "participants", columns))
-    published = df[df["participants"].isin(SPANNER_MS)].drop_duplicates("participants")
-    published = published.assign(work="Spanner", commit_s=published["participants"].map(SPANNER_MS) / 1e3)
-    published = published.assign(cell=df["cell"].max() + 1)  # last in the legend
-    panel = lines(
-        pd.concat([df, published]), "participants", "commit_s", by="work", mean=True, scale=1e3, log_x=True,
-        title="Commit latency by participants", y_label="mean latency of a commit [ms]",
-    )  # fmt: skip
-    details = ["Assumes an idle coordinator that handles one message at a time, and exponentially distributed votes."]
-    answer = (
-        f"With {plural(most, 'participant')}, a commit takes {' and '.join(found)} of work per message. The delays "
-        "and the default work are fitted to Spanner's latencies, so a match with those confirms nothing."
+    slowest = max(found.every("commit_s"))
+    free = found.of("commit_s", participants=slowest.point["participants"], work_s=0.0)
+    return (
+        f"With {slowest.at('participants')} participants, a commit takes {free} if messages cost no work, and "
+        f"{slowest} at {slowest.at('work_s')} per message."
     )
-    return Conclusion(answer=answer, table=table, details=details, panels=[panel])
 
 
 sweep = Sweep(
@@ -103,7 +84,16 @@ sweep = Sweep(
     measure=measure,
     seeds=5,
     metric="commit_s",
-    conclude=conclude,
+    show=["commit_s"],
+    titles={"commit_s": "mean latency"},
+    conditions=["work_s"],
+    expected=[Model("Spanner", "commit_s", spanner_s, source="Corbett et al., OSDI 2012, table 4")],
+    lead=lead,
+    plots=[{"x": "participants", "y": "commit_s", "by": "work_s", "statistic": "mean"}],
+    stated=[
+        "The delays and the default work are fitted to Spanner's latencies, so a match with those confirms nothing."
+    ],
+    biases=("The coordinator is idle and handles one message at a time, and votes are exponentially distributed.",),
     axes={
         "participants": "Number of servers that each transaction writes to. The coordinator waits for the slowest of "
         "their votes.",

@@ -18,12 +18,7 @@ from bench.errors import UsageError
 from bench.faults.spec import Crash
 from bench.history.history import OK
 from bench.network import Constant, Network
-from bench.results.answer import shown
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import comparable
-from bench.sweep.panels import pairs
-from bench.sweep.subsets import only
+from bench.sweep import Findings, Sweep
 from bench.trial import Result, ServiceTimes, Trial
 from bench.units import nanoseconds
 from bench.workload.spec import Call, Workload
@@ -83,38 +78,13 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     }
 
 
-def conclude(result: SweepResult) -> Conclusion:
-    """Latency, and the wait after each kind of crash, for the most participants."""
-    df = comparable(result, "next_s")
-    df = df[df["abandoned_s"] == df["abandoned_s"].max()]
-    most = df[df["participants"] == df["participants"].max()]
-    waits = most[most["failure"] != "none"].groupby("failure", sort=False)["next_s"].median().dropna()
-    answer = f"Over {most['participants'].max()} groups a commit takes {shown(most['commit_s'].median(), 's')}."
-    if len(waits):
-        answer += (
-            f" After the worst crash tried ({waits.idxmax()}), the next transaction on the same rows takes "
-            f"{shown(waits.max(), 's')}."
-        )
-    df = df.assign(crashed=df["failure"].replace({"none": "nothing"}))
-    sizes = sorted(df["participants"].unique())
-    columns = {
-        f"latency of the next transaction, {groups} groups": only(statistic("next_s", "s"), participants=groups)
-        for groups in sizes
-    }
-    ends = {f"{groups} groups": df["next_s"].where(df["participants"] == groups) for groups in (sizes[0], sizes[-1])}
-    panel = pairs(
-        df.assign(**ends, crashed=df["crashed"].replace({"nothing": "no crash"})), "crashed",
-        {name: name for name in ends}, title="The next transaction on the same rows, by what crashes",
-        x_label="latency of the next transaction [s]",
-    )  # fmt: skip
-    return Conclusion(
-        answer=answer,
-        table=compared(df, "crashed", columns, heading="what crashes"),
-        details=[
-            "Assumes a round trip of 10 ms, election timeouts of 150 to 300 ms, a majority of every group alive, and "
-            f"that a client ends a transaction that has been in its way for {df['abandoned_s'].max():g} s."
-        ],
-        panels=[panel],
+def lead(found: Findings) -> str:
+    """Latency, and the wait after the worst crash."""
+    worst = max(found.every("next_s"))
+    calm = found.of("commit_s", failure="none", participants=worst.point["participants"])
+    return (
+        f"Over {worst.at('participants')} groups a commit takes {calm}, and after the worst crash tried "
+        f"({worst.at('failure')}) the next transaction on the same rows takes {worst}."
     )
 
 
@@ -127,7 +97,12 @@ sweep = Sweep(
     measure=measure,
     seeds=5,
     metric="next_s",
-    conclude=conclude,
+    show=["next_s"],
+    titles={"next_s": "next transaction"},
+    conditions=["participants"],
+    lead=lead,
+    plots=[{"kind": "bar", "x": "failure", "y": "next_s", "by": "participants"}],
+    biases=("Election timeouts are 150 to 300 ms, and a majority of every group stays alive.",),
     axes={
         "failure": "What crashes during a transaction: nothing (none), the leader of the group that stores the "
         "decision, the leader of another group, or the coordinating client, before or after the decision is stored.",

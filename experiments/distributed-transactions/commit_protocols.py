@@ -11,18 +11,12 @@ A disk takes 0.25 ms to sync, and a message takes 5 us of a server's time.
 
 from __future__ import annotations
 
-from statistics import mean, median
 from typing import TYPE_CHECKING, Any
 
 from bench.errors import UsageError
 from bench.faults.spec import Crash
 from bench.network import Constant, Network
-from bench.results.answer import shown
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import alone, comparable, contenders
-from bench.sweep.panels import lines, tables
-from bench.sweep.subsets import only
+from bench.sweep import Findings, Model, Part, Sweep
 from bench.trial import Result, ServiceTimes, Trial
 from bench.trial.presets import commits
 from bench.units import nanoseconds
@@ -111,157 +105,75 @@ def trial(
 
 
 def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
-    """How long participants were in doubt, and whether they agreed in the end.
-
-    Averages are over the load. The final read that follows it is many more transactions, of one participant each.
-    """
+    """The messages per transaction of the load. The final read after it is many transactions of one participant."""
     end = result.spec.duration
-    voted: dict[tuple[str, str], int] = {}
-    committed: dict[str, bool] = {}
-    waits = []
-    for event in record.emitted:
-        name = str(event.fields.get("transaction"))
-        if event.name == "Voted" and event.fields["yes"] and event.at < end:
-            voted.setdefault((event.node, name), event.at)
-        elif event.name == "Decided" and (event.at < end or (event.node, name) in voted):
-            committed[name] = bool(event.fields["commit"])
-            if (event.node, name) in voted:
-                waits.append((event.at - voted.pop((event.node, name))) / 1e9)
     steady = range(end // 2, end)  # as many transactions begin in it as end
     sent = sum(event.kind == "send" and event.node != event.peer and event.at in steady for event in record.trace or ())
-    return {
-        "blocked_s": result.figures["atomic-commitment.blocking_max_s"],
-        "in_doubt_s": median(waits),
-        "doubt_s": sum(waits) / len(committed),
-        "aborted": 1 - mean(committed.values()),
-        "split": float(result.measured.get("atomic-commitment", "valid") == "invalid"),
-        "sent": sent / (RATE * len(steady) / 1e9) if sent else None,
-    }
+    return {"sent": sent / (RATE * len(steady) / 1e9) if sent else None}
 
 
-def conclude(result: SweepResult) -> Conclusion:
-    """The quickest way, and the one that is blocked least."""
-    df = comparable(result, "blocked_s")
-    quiet, crash, crashes = (df[df["part"] == part] for part in PARTS)
-    answers, panels = [], []
-    columns = {}
-    if len(quiet):
-        far = quiet[quiet["rtt_s"] == quiet["rtt_s"].max()]
-        rtt_s, count = far["rtt_s"].max(), quiet["participants"].max()
-        fastest = contenders(far, "way", "p50_s")
-        answers.append(fastest.claim(f"Commit latency is lowest with {fastest.text()}.", "the lowest commit latency"))
-        columns[f"latency at {shown(rtt_s, 's')} round trip"] = only(statistic("p50_s", "s"), part="quiet", rtt_s=rtt_s)
-        columns[f"messages per commit, {count} participants"] = only(
-            statistic("sent"), part="quiet", participants=count
-        )
-        quiet = quiet.assign(model=[predicted(row.way, row.rtt_s) for row in quiet.itertuples()])
-        panels.append(
-            lines(
-                quiet,
-                "rtt_s",
-                "p50_s",
-                by="way",
-                model="model",
-                title="Latency of a commit",
-                scale=1e3,
-                log_x=True,
-                log_y=True,
-                from_zero=False,
-                x_label="round trip [s]",
-                y_label="median latency of a commit [ms]",
-            )
-        )
-        panels.append(
-            lines(
-                quiet,
-                "participants",
-                "sent",
-                by="way",
-                title="Messages per commit",
-                x_label="participants",
-                y_label="messages per transaction",
-            )
-        )
-    if len(crash):
-        longest = crash[crash["down_s"] == crash["down_s"].max()]
-        down_s, blocked = longest["down_s"].max(), longest.groupby("way")["blocked_s"].median()
-        shortest, took = contenders(longest, "way", "blocked_s"), shown(blocked.min(), "s")
-        dies = f"the coordinator dies for {shown(down_s, 's')} after it has asked all participants"
-        answers.append(
-            shortest.claim(
-                f"If {dies}, they are in doubt for the shortest time with {shortest.text()} ({took}).",
-                f"the shortest time in doubt ({took}) if {dies}",
-            )
-        )
-        columns[f"in doubt, coordinator down {shown(down_s, 's')}"] = only(
-            statistic("blocked_s", "s"), part="crash", down_s=down_s
-        )
-        panels.insert(
-            0,
-            # A row per protocol: as lines over the outage, those with the same timeout hide each other.
-            tables(
-                crash,
-                "way",
-                "down_s",
-                {"longest time in doubt [s]": lambda rows: round(rows["blocked_s"].median(), 2)},
-                title="How long participants are in doubt",
-                caption="The longest time in each trial, as the median over the round trips.",
-                x_label="the coordinator is down for",
-                y_label="protocol",
-            ),
-        )
-    if len(crashes):
-        most = crashes[crashes["crash_rate"] == crashes["crash_rate"].max()]
-        rate, top = most["crash_rate"].max(), contenders(most, "way", "throughput_ops_s", highest=True)
-        won = f"Under repeated crashes, throughput is highest with {top.text()}."
-        answers.append(top.claim(won, "the highest throughput under repeated crashes"))
-        columns[f"transactions per second, of {RATE:g}, at {rate:g} crashes per second"] = only(
-            statistic("throughput_ops_s"), part="crashes", crash_rate=rate
-        )
-        per_second = "crashes per second"
-        panels += [
-            lines(crashes, "crash_rate", y, by="way", title=title, x_label=per_second, y_label=label, scale=scale)
-            for y, title, label, scale in (
-                ("throughput_ops_s", "Throughput by crash rate", "transactions per second", 1.0),
-                ("p50_s", "Latency by crash rate", "median latency [ms]", 1e3),
-                ("aborted", "Aborts by crash rate", "attempts that abort [%]", 100.0),
-                ("doubt_s", "Time in doubt, summed over the participants", "time in doubt per attempt [ms]", 1e3),
-            )
-        ]
-    details = [
-        "Three-phase commit is safe only if no message is ever later than its timeout.",
-        "Assumes that a coordinator's messages to all participants leave together. For a crash between them, and for "
-        "Paxos Commit that asks all acceptors, see `bench sweep in_doubt`.",
-        "Assumes 5 us of work per message. For a slower coordinator, see `bench sweep commit_fanout`.",
-    ]
-    answer = alone(df, "way") or " ".join(answers[:2])
-    table = compared(df, "way", columns, heading="protocol")
-    return Conclusion(answer=answer, table=table, details=[*answers[2:], *details], panels=panels)
+def lead(found: Findings) -> str:
+    """What Paxos Commit costs beside two-phase commit, and what it buys."""
+    ways = ["2PC, presumed abort", "Paxos Commit"]
+    plain, paxos = (found.of("p50_s", part="quiet", way=way, rtt_s=0.1, participants=10) for way in ways)
+    blocked, freed = (found.of("in_doubt_s", part="crash", way=way, rtt_s=0.01, down_s=5) for way in ways)
+    return (
+        f"If the coordinator dies for 5 s, participants are in doubt for {blocked} with two-phase commit and {freed} "
+        f"with Paxos Commit, whose commits take {paxos.value / plain.value - 1:.0%} longer."
+    )
 
 
-PARTS = {
-    "quiet": ("way", "participants", "rtt_s"),
-    "crash": ("way", "rtt_s", "down_s"),
-    "crashes": ("way", "crash_rate"),
-}
 sweep = Sweep(
     name="commit-protocols",
     question="What does each commit protocol cost, and how long are participants in doubt if the coordinator dies?",
     grid={
-        "part": list(PARTS),
+        "part": ["quiet", "crash", "crashes"],
         "way": list(WAYS),
         "participants": [2, 5, 10],
         "rtt_s": [0.0005, 0.01, 0.1],
         "down_s": [1.0, 5.0],
         "crash_rate": [0.5, 1.0, 2.0],
     },
-    parts=PARTS,
     named=("way",),
     trial=trial,
     measure=measure,
     seeds=5,
     metric="p50_s",
-    conclude=conclude,
+    parts={
+        "crash": Part(
+            "The coordinator is down, with a round trip of 10 ms",
+            ["in_doubt_s"],
+            ["way", "rtt_s", "down_s"],
+            {"rtt_s": 0.01},
+        ),
+        "quiet": Part(
+            "Ten participants and a round trip of 100 ms",
+            ["p50_s", "sent"],
+            ["way", "participants", "rtt_s"],
+            {"participants": 10, "rtt_s": 0.1},
+        ),
+        "crashes": Part(
+            "Two crashes per second",
+            ["throughput", "aborted", "mean_in_doubt_s"],
+            ["way", "crash_rate"],
+            {"crash_rate": 2.0},
+        ),
+    },
+    titles={"sent": "messages per commit"},
+    conditions=["down_s"],
+    expected=[Model("formula", "p50_s", lambda part, way, rtt_s: predicted(way, rtt_s) if part == "quiet" else None)],
+    lead=lead,
+    plots=[
+        {"kind": "heat", "x": "down_s", "by": "way", "y": "in_doubt_s", "where": {"part": "crash", "rtt_s": 0.01}},
+        {"x": "rtt_s", "y": "p50", "by": "way", "where": {"part": "quiet", "participants": 5}},
+        {"x": "participants", "y": "sent", "by": "way", "where": {"part": "quiet", "rtt_s": 0.01}},
+        {"x": "crash_rate", "y": ["throughput", "aborted"], "by": "way", "where": {"part": "crashes"}},
+    ],
+    biases=(
+        "Three-phase commit is safe only if no message is ever later than its timeout.",
+        "A coordinator's messages to all participants leave together. For a crash between them, see the sweep in_doubt.",
+        "A message takes 5 us of work. For a slower coordinator, see the sweep commit_fanout.",
+    ),
     axes={
         "part": "The scenario: no faults (quiet), one crash of the coordinator (crash), or the coordinator and every "
         "participant crashing in turn (crashes).",

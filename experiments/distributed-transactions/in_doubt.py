@@ -14,15 +14,10 @@ from typing import Any
 
 from bench.faults.spec import AnyFault, Crash, Cut
 from bench.network import Constant, Network
-from bench.results.answer import shown
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import comparable
-from bench.sweep.panels import tables
-from bench.sweep.subsets import only
+from bench.sweep import Findings, Sweep
 from bench.trial import ServiceTimes, Trial
 from bench.trial.presets import commits
-from bench.units import listed, nanoseconds
+from bench.units import nanoseconds
 
 PARTICIPANTS, RATE, LOAD_S = 5, 10.0, 3.0
 LAST_S = LOAD_S - 0.5 / RATE
@@ -44,9 +39,6 @@ MOMENTS = {
     "one was never asked": (0.0, 0.012),
 }
 """Seconds into the last transaction at which the link to n5 is cut, and at which the coordinator dies."""
-SHORT = ("all voted", "one not told", "one unasked")
-"""The moments as they fit under the columns of the plot."""
-IN_DOUBT = "atomic-commitment.blocking_max_s"
 
 
 def trial(way: str, moment: str, down_s: float) -> Trial:
@@ -71,30 +63,14 @@ def trial(way: str, moment: str, down_s: float) -> Trial:
     )
 
 
-def conclude(result: SweepResult) -> Conclusion:
-    """The time in doubt of each way at each moment, for the longest outage."""
-    df = comparable(result, IN_DOUBT)
-    df = df[df["down_s"] == df["down_s"].max()]
-    df = df.assign(protocol=df["way"].str.replace("faster", "Paxos Commit, faster"))
-    family = df["protocol"].replace({"2PC, cooperative": "cooperative 2PC"}).str.split(",").str[0]
-    worst = df.groupby(family, sort=False)[IN_DOUBT].max()
-    alike = worst.map("{:.2g}".format)
-    times = ", and ".join(
-        f"for {shown(each.max(), 's')} with {listed(list(each.index))}" for _, each in worst.groupby(alike, sort=False)
+def lead(found: Findings) -> str:
+    """The time in doubt at the worst moment."""
+    plain, cooperative, paxos = (
+        max(found.every("in_doubt_s", way=way)) for way in ("2PC", "2PC, cooperative", "Paxos Commit")
     )
-    columns = {moment: only(statistic(IN_DOUBT, "s", "max"), moment=moment) for moment in df["moment"].unique()}
-    short = df.assign(moment=df["moment"].map(dict(zip(MOMENTS, SHORT, strict=True))))
-    panel = tables(
-        short, "way", "moment", {"in doubt [s]": lambda rows: round(rows[IN_DOUBT].max(), 2)},
-        title="The longest time in doubt", caption='The rows that begin with "faster" are forms of Paxos Commit.',
-        x_label="when the coordinator dies", y_label="protocol",
-    )  # fmt: skip
-    return Conclusion(
-        answer=f"At the worst moment tried, participants stay in doubt {times}. This assumes that the coordinator is "
-        f"back after {shown(df['down_s'].max(), 's')} and that no other server fails.",
-        table=compared(df, "protocol", columns, heading="longest time in doubt"),
-        details=["A participant asks after 0.1 s in 2PC (retry_s), and after 0.64 s in Paxos Commit (patience_s)."],
-        panels=[panel],
+    return (
+        f"At the worst moment tried, participants stay in doubt for {plain} with 2PC, {cooperative} with cooperative "
+        f"termination, and {paxos} with Paxos Commit."
     )
 
 
@@ -105,8 +81,23 @@ sweep = Sweep(
     named=("way", "moment"),
     trial=trial,
     seeds=5,
-    metric=IN_DOUBT,
-    conclude=conclude,
+    metric="in_doubt_s",
+    show=["in_doubt_s"],
+    conditions=["moment"],
+    lead=lead,
+    plots=[
+        {
+            "kind": "heat",
+            "x": "moment",
+            "by": "way",
+            "y": "in_doubt_s",
+            "caption": 'The rows that begin with "faster" are forms of Paxos Commit.',
+        }
+    ],
+    biases=(
+        "No other server fails.",
+        "A participant asks after 0.1 s in 2PC (retry_s), and after 0.64 s in Paxos Commit (patience_s).",
+    ),
     axes={
         "way": "The protocol: two-phase commit (2PC), in which 'cooperative' participants also ask each other, or "
         "Paxos Commit, whose 'faster' form has acceptors tell the participants directly. 'On an acceptor' puts the "

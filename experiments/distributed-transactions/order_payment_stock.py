@@ -16,9 +16,7 @@ from bench.faults.spec import Crash
 from bench.history.history import OK
 from bench.history.readers.columns import operations_of
 from bench.network import Constant, Network
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.findings import comparable
-from bench.sweep.panels import lines
+from bench.sweep import Sweep
 from bench.trial import Result, ServiceTimes, Trial
 from bench.units import nanoseconds
 from bench.workload.spec import Workload
@@ -100,26 +98,6 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     return found
 
 
-def conclude(result: SweepResult) -> Conclusion:
-    """How each design fares as orders compete for fewer articles."""
-    crowded = comparable(result).query("part == 'contention'")
-    label = "articles that the orders are spread over"
-    style: dict[str, Any] = {"by": "way", "log_x": True, "log_y": True, "from_zero": False, "x_label": label}
-    panels = [
-        lines(crowded, "keys", metric, title=title, y_label=y_label, scale=scale, **style)
-        for metric, title, y_label, scale in (
-            ("orders_s", "Throughput of 30 clients by the number of articles", "orders per second", 1.0),
-            ("order_p99_s", "The p99 latency of these orders", "p99 latency [ms]", 1e3),
-        )
-        if len(crowded)
-    ]
-    details = [
-        "Assumes 1 ms per message and 0.5 ms per sync. With one database, the outage takes the whole database down.",
-        "The saga of events has no broker here. With one, see `bench sweep saga_broker`.",
-    ]
-    return Conclusion(answer="", details=details, panels=panels)
-
-
 PARTS = {"calm": (), "contention": ("keys",), "payment is down": ()}
 sweep = Sweep(
     name="order-payment-stock",
@@ -132,13 +110,26 @@ sweep = Sweep(
     measure=measure,
     seeds=5,
     metric="order_p50_s",
-    conclude=conclude,
+    plots=[
+        {
+            "x": "keys",
+            "y": ["contended_ops_s", "order_p99_s"],
+            "by": "way",
+            "where": {"part": "contention"},
+            "x_label": "articles",
+        }
+    ],
+    biases=(
+        "A message takes 1 ms and a sync 0.5 ms. With one database, the outage takes the whole database down.",
+        "The saga of events has no broker here. For one with a broker, see the sweep saga_broker.",
+    ),
     choose=("way",),
     want="calm_p50_s",
     show=("contended_ops_s", "supply_held_up"),
     shares=("half_seen", "supply_held_up"),
     titles={
         "calm_p50_s": "median latency",
+        "order_p99_s": "p99 latency",
         "contended_ops_s": "orders under contention",
         "supply_held_up": "new stock delayed by a payment outage",
     },

@@ -14,18 +14,12 @@ from msgspec.structs import replace
 from bench.durations import FromFile
 from bench.errors import UsageError
 from bench.network import Constant, Network
-from bench.results.answer import shown
-from bench.sweep import Conclusion, Panel, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import ahead, comparable
-from bench.sweep.panels import lines
+from bench.sweep import Findings, Part, Sweep
 from bench.trial import Result, ServiceTimes, Trial
 from bench.trial.presets import commits
-from bench.units import nanoseconds, plural
+from bench.units import nanoseconds
 
 if TYPE_CHECKING:
-    from matplotlib.figure import Figure
-
     from bench.trial.record import RunRecord
 
 PARTICIPANTS = 5
@@ -65,57 +59,16 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     }
 
 
-def _whole(panel: Panel) -> Panel:
-    """The panel with ticks only at whole participants."""
+def lead(found: Findings) -> str:
+    """What four readers save by leaving."""
 
-    def draw() -> Figure:
-        figure = panel.draw()
-        figure.axes[0].locator_params(axis="x", integer=True)
-        return figure
+    def saved(metric: str) -> float:
+        stay, leave = (found.of(metric, way=way, readers=4) for way in ("two rounds", "two rounds, readers leave"))
+        return stay.value - leave.value
 
-    return Panel(title=panel.title, caption=panel.caption, draw=draw)
-
-
-def conclude(result: SweepResult) -> Conclusion:
-    """Each way with the most readers."""
-    df = comparable(result, "forced")
-    df = df[df["fsync_s"] == df["fsync_s"].max()]
-    readers = int(df["readers"].max())
-    most = df[df["readers"] == readers]
-    costs = most.groupby("way")[["p50_s", "sent", "forced"]].median()
-    if {"two rounds", "two rounds, readers leave"} <= set(costs.index):
-        saved = costs.loc["two rounds"] - costs.loc["two rounds, readers leave"]
-        latency = f"{shown(saved['p50_s'], 's')} of latency" if saved["p50_s"] >= 0.0005 else "no latency"
-        found = (
-            f"the optimisation saves {saved['sent']:.0f} messages, {saved['forced']:.0f} forced writes and {latency}"
-        )
-    else:
-        found = f"the fewest forced writes are {costs['forced'].min():.0f}"
-        if winner := ahead(most, "way", "forced"):
-            found += f", with {winner}"
-    columns = {
-        "median latency": statistic("p50_s", "s"),
-        "messages between servers per transaction": statistic("sent"),
-        "forced writes per transaction": statistic("forced"),
-    }
-    x_label = f"participants that only read, of {PARTICIPANTS}"
-    panels = [
-        _whole(lines(df, "readers", column, by="way", title=title, x_label=x_label, y_label=label, scale=scale))
-        for column, title, label, scale in (
-            ("forced", "Forced writes", "forced writes per transaction", 1.0),
-            ("p50_s", "Latency", "median latency [ms]", 1e3),
-            ("sent", "Messages between servers", "messages per transaction", 1.0),
-        )
-    ]
-    return Conclusion(
-        answer=f"In a transaction with {plural(readers, 'reader')}, {found}. Readers can leave early only if the work "
-        "has a round of its own before the vote.",
-        table=compared(most, "way", columns, heading="work and vote take"),
-        details=[
-            f"Assumes {PARTICIPANTS} participants, presumed abort, a round trip of 10 ms, and "
-            f"{1e3 * df['fsync_s'].max():g} ms per sync."
-        ],
-        panels=panels,
+    return (
+        f"With 4 readers, the optimisation saves {saved('sent'):.0f} messages, {saved('forced'):.0f} forced writes and "
+        f"{saved('p50_s') * 1e3:.1f} ms of latency per transaction."
     )
 
 
@@ -129,7 +82,13 @@ sweep = Sweep(
     measure=measure,
     seeds=1,
     metric="p50_s",
-    conclude=conclude,
+    titles={"sent": "messages between servers", "forced": "forced writes"},
+    parts={"readers": Part("One transaction with four readers", ["p50_s", "sent", "forced"], where={"readers": 4})},
+    lead=lead,
+    plots=[
+        {"x": "readers", "y": ["forced", "sent", "p50"], "by": "way", "x_label": "participants that only read, of 5"}
+    ],
+    stated=["Readers can leave early only if the work has a round of its own before the vote."],
     axes={
         "way": "How a transaction runs: work and vote in one message (one round), the work before the vote (two "
         "rounds), or two rounds in which participants that only read drop out with their vote (readers leave).",

@@ -9,9 +9,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from bench.network import Constant, Network
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.findings import comparable
-from bench.sweep.panels import lines
+from bench.sweep import Model, Sweep
 from bench.trial import Result, ServiceTimes, Trial
 from bench.trial.presets import commits
 from bench.units import nanoseconds
@@ -57,23 +55,10 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     end = result.spec.duration  # the final read after it is many transactions of one participant each
     sent = sum(e.kind == "send" and e.node[0] == e.peer[0] == "n" and e.at < end for e in record.trace or ())
     return {
-        "in_doubt_s": sum(waits) / len(waits) if waits else None,
+        "doubt_s": sum(waits) / len(waits) if waits else None,
         "longest_s": max(waits, default=None),
         "sent": sent / len(result.spec.workload.script),
     }
-
-
-def conclude(result: SweepResult) -> Conclusion:
-    """The time in doubt beside the formula."""
-    df = comparable(result, "in_doubt_s")
-    df = df.assign(
-        model=[doubt(row.loss, row.retry_s) for row in df.itertuples()],
-        lost=[f"{100 * loss:g}% of messages lost" for loss in df["loss"]],
-    )
-    panel = lines(df, "retry_s", "in_doubt_s", by="lost", model="model", title="Mean time in doubt", scale=1e3,
-                  log_x=True, log_y=True, from_zero=False, x_label="interval between requests for the decision [s]",
-                  y_label="mean time in doubt [ms]")  # fmt: skip
-    return Conclusion(answer="", panels=[panel])
 
 
 sweep = Sweep(
@@ -83,14 +68,15 @@ sweep = Sweep(
     trial=trial,
     measure=measure,
     seeds=5,
-    metric="in_doubt_s",
-    conclude=conclude,
+    metric="doubt_s",
+    expected=[Model("formula", "doubt_s", doubt)],
+    plots=[{"x": "retry_s", "y": "doubt_s", "by": "loss"}],
     choose=("retry_s",),
-    want="sent, then in_doubt_s",
+    want="sent, then doubt_s",
     show=("longest_s",),
     titles={
         "sent": "number of messages per transaction",
-        "in_doubt_s": "mean time in doubt",
+        "doubt_s": "mean time in doubt",
         "longest_s": "longest time in doubt",
     },
     axes={

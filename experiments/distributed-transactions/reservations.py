@@ -13,10 +13,7 @@ from bench.history.history import OK
 from bench.history.readers.columns import operations_of
 from bench.network import Constant, Network
 from bench.results.answer import shown
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import comparable
-from bench.sweep.panels import lines
+from bench.sweep import Findings, Model, Sweep
 from bench.trial import Result, ServiceTimes, Trial
 from bench.units import nanoseconds
 from bench.workload.spec import Workload
@@ -57,11 +54,12 @@ def wanted_s(think_s: float, lost: float) -> float:
 
 def trial(expiry_s: float, abandons: float, think_s: float, lasts: float) -> Trial:
     """Long enough for as many reservations to expire as are made, and then as long again ``lasts`` times."""
+    warmup_s = max(expiry_s, 4 * think_s)  # until then, the number of buyers who are thinking still grows
     return Trial(
         protocol="tcc",
         nodes=4,
-        warmup=nanoseconds(expiry_s),
-        duration=nanoseconds(expiry_s * (1 + lasts)),
+        warmup=nanoseconds(warmup_s),
+        duration=nanoseconds(warmup_s + expiry_s * lasts),
         liveness=nanoseconds(3 * expiry_s + 20 * think_s),
         network=Network(latency=Constant(nanoseconds(0.001))),
         service=ServiceTimes(message=0, byte=0.0, wakeup=0),
@@ -96,36 +94,13 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     }
 
 
-def conclude(result: SweepResult) -> Conclusion:
-    """What an expiry costs on either side."""
-    df = comparable(result, "idle")
-    if not len(df):
-        return Conclusion(answer="No trial was complete.")
-    df = df.assign(
-        idle_model=[predicted_idle(RATE, row.abandons, row.expiry_s) for row in df.itertuples()],
-        late_model=[predicted_lost(row.think_s, row.expiry_s) for row in df.itertuples()],
-        leaving=[f"{100 * share:g}% of buyers leave" for share in df["abandons"]],
+def lead(found: Findings) -> str:
+    """The expiry that follows from the formula."""
+    think_s = float(found.trials()["think_s"].max())
+    return (
+        f"If buyers think for an exponential time with a mean of {shown(think_s, 's')}, the formula says to reserve "
+        f"goods for {shown(wanted_s(think_s, 0.01), 's')}, so that only 1% come too late."
     )
-    think = float(df["think_s"].max())
-    columns = {
-        "buyers whose reservation expires": statistic("too_late", "share", "mean"),
-        "predicted share": statistic("late_model", "share", source="computed"),
-        "idle reservations": statistic("idle", how="mean"),
-        "predicted number": statistic("idle_model", source="computed"),
-    }
-    return Conclusion(
-        answer=f"Reserve goods for {shown(wanted_s(think, 0.01), 's')}, so that only 1% of buyers come too late. "
-        f"This is computed for think times that are exponentially distributed with a mean of {shown(think, 's')}.",
-        table=compared(df, ["expiry_s", "think_s", "abandons"], columns),
-        panels=[
-            lines(df, "expiry_s", "too_late", by="leaving", model="late_model", scale=100.0, mean=True, log_x=True,
-                  title="Buyers who come too late", x_label="a reservation expires after [s]",
-                  y_label="buyers whose reservation expires [%]"),
-            lines(df, "expiry_s", "idle", by="leaving", model="idle_model", mean=True,
-                  title="Reservations of buyers who have left", x_label="a reservation expires after [s]",
-                  y_label="idle reservations"),
-        ],
-    )  # fmt: skip
 
 
 sweep = Sweep(
@@ -137,7 +112,15 @@ sweep = Sweep(
     measure=measure,
     seeds=5,
     metric="too_late",
-    conclude=conclude,
+    show=["too_late", "idle"],
+    titles={"too_late": "buyers too late", "idle": "idle reservations"},
+    shares=["too_late"],
+    expected=[
+        Model("formula", "too_late", predicted_lost),
+        Model("formula", "idle", lambda abandons, expiry_s: predicted_idle(RATE, abandons, expiry_s)),
+    ],
+    lead=lead,
+    plots=[{"x": "expiry_s", "y": metric} for metric in ("too_late", "idle")],
     axes={
         "expiry_s": "Time after which a reservation expires, in seconds. A longer one loses fewer buyers and keeps "
         "more goods idle.",

@@ -13,19 +13,12 @@ from typing import TYPE_CHECKING
 from bench.errors import UsageError
 from bench.history.readers.columns import operations_of
 from bench.network import Constant, Network
-from bench.results.answer import shown
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import ahead, comparable, contenders
-from bench.sweep.panels import lines
-from bench.sweep.subsets import only
+from bench.sweep import Findings, Sweep
 from bench.trial import Result, ServiceTimes, Trial
 from bench.units import nanoseconds
 from bench.workload.spec import Workload
 
 if TYPE_CHECKING:
-    import pandas as pd
-
     from bench.trial.record import RunRecord
 
 STYLES = {"orchestrator": ("saga", ("Do", "Did", "Undo", "Undid")), "events": ("choreography", ("Happened",))}
@@ -57,48 +50,15 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     return {"order_s": median(each.completed - each.invoked for each in sent) / 1e9}
 
 
-def _finding(df: pd.DataFrame) -> str:
-    """Up to which delay events beat direct calls; without both, the faster style at the longest delay."""
-    direct = df[(df["style"] == "orchestrator") & (df["broker_s"] == 0)]
-    events = df[df["style"] == "events"].groupby("broker_s")
-    if direct.empty or not len(events):
-        rows = df[df["broker_s"] == df["broker_s"].max()]
-        winner = ahead(rows, "style", "order_s") or "no style is clearly ahead"
-        return (
-            f"With a broker that adds {shown(df['broker_s'].max(), 's')}, the lowest latency of an order is "
-            f"{shown(rows.groupby('style')['order_s'].median().min(), 's')} ({winner})"
-        )
-    pairs = {broker_s: df.loc[direct.index.union(own.index)] for broker_s, own in events}
-    winners = {broker_s: contenders(pair, "style", "order_s").winner for broker_s, pair in pairs.items()}
-    faster = [broker_s for broker_s, style in winners.items() if style == "events"]
-    slower = [broker_s for broker_s, style in winners.items() if style == "orchestrator"]
-    found = []
-    if len(faster):
-        found.append(
-            f"faster with a broker that adds {shown(max(faster), 's')}" if max(faster) else "faster without a broker"
-        )
-    if len(slower):
-        found.append(f"slower with a broker that adds {shown(min(slower), 's')}")
-    found = found or ["neither clearly faster nor clearly slower in these trials"]
-    return f"Compared with an orchestrator that calls its services directly, events are {', and '.join(found)}"
-
-
-def conclude(result: SweepResult) -> Conclusion:
-    """Both styles by the broker's delay."""
-    df = comparable(result, "order_s")
-    df = df.assign(broker_ms=1e3 * df["broker_s"])
-    columns = {f"latency, {style}": only(statistic("order_s", "s"), style=style) for style in df["style"].unique()}
-    panel = lines(
-        df, "broker_ms", "order_s", by="style", scale=1e3, title="Latency of an order",
-        x_label="delay that the broker adds per message [ms]", y_label="median latency of an order [ms]",
-    )  # fmt: skip
-    details = [
-        "An orchestrator can call its services directly, so compare events with a broker to an orchestrator without.",
-        "Assumes 6 steps, 1 ms per message, 0.5 ms per sync, and a broker that only adds a constant delay.",
-    ]
-    table = compared(df, "broker_s", columns, heading="the broker adds")
-    answer = f"{_finding(df)}. This assumes a broker that never queues or fails."
-    return Conclusion(answer=answer, table=table, details=details, panels=[panel])
+def lead(found: Findings) -> str:
+    """An orchestrator can call its services directly, so events with a broker are compared to one without."""
+    direct, events = found.of("order_s", style="orchestrator", broker_s=0), found.every("order_s", style="events")
+    faster, slower = [each for each in events if each.beats(direct)], [each for each in events if direct.beats(each)]
+    found.require(bool(faster and slower))
+    return (
+        "Compared with an orchestrator that calls its services directly, events are faster with a broker that adds "
+        f"{max(faster).at('broker_s')}, and slower with one that adds {min(slower).at('broker_s')}."
+    )
 
 
 sweep = Sweep(
@@ -110,7 +70,12 @@ sweep = Sweep(
     measure=measure,
     seeds=10,
     metric="order_s",
-    conclude=conclude,
+    show=["order_s"],
+    titles={"order_s": "latency of an order"},
+    conditions=["broker_s"],
+    lead=lead,
+    plots=[{"x": "broker_s", "y": "order_s", "by": "style", "x_label": "delay that the broker adds per message"}],
+    stated=["The broker never queues or fails."],
     axes={
         "style": "Who directs the saga: one server that sends commands (orchestrator), or the services, which notify "
         "each other (events).",

@@ -13,9 +13,7 @@ import numpy as np
 from bench.history.history import OK
 from bench.history.readers.columns import operations_of
 from bench.network import Constant, Network
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.findings import comparable
-from bench.sweep.panels import lines
+from bench.sweep import Model, Sweep
 from bench.trial import Result, ServiceTimes, Trial
 from bench.units import nanoseconds
 from bench.workload.spec import Workload
@@ -97,18 +95,6 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     }  # fmt: skip
 
 
-def conclude(result: SweepResult) -> Conclusion:
-    """The lost updates beside the formula."""
-    df = comparable(result)
-    df = df.assign(model=(df["rate"] * (1 - REFUSALS)).map(predicted_lost).where(df["guard"] == "none"))
-    return Conclusion(
-        answer="",
-        details=["A refusal is needless if the missing pieces were held by an order that was later compensated."],
-        panels=[lines(df, "rate", "lost", by="guard", model="model", scale=100.0, mean=True, log_x=True,
-                      title="Lost updates", x_label="operations per second", y_label="updates that are lost [%]")],
-    )  # fmt: skip
-
-
 sweep = Sweep(
     name="saga-isolation",
     question="What do sagas see of each other, and what does it cost to prevent it?",
@@ -119,7 +105,11 @@ sweep = Sweep(
     measure=measure,
     seeds=5,
     metric="order_p50_s",
-    conclude=conclude,
+    expected=[
+        Model("formula", "lost", lambda guard, rate: predicted_lost(rate * (1 - REFUSALS)) if guard == "none" else None)
+    ],
+    plots=[{"x": "rate", "y": "lost", "by": "guard"}],
+    biases=("A refusal is needless if the missing pieces were held by an order that was later compensated.",),
     choose=("guard",),
     want="allow partial_reads, no lost, then order_p99_s",
     show=("order_p50_s", "needless"),

@@ -13,13 +13,9 @@ from typing import TYPE_CHECKING
 from bench.faults.spec import Crash
 from bench.history.readers.columns import operations_of
 from bench.network import Constant, Network
-from bench.results.answer import shown
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import comparable
-from bench.sweep.panels import pairs
+from bench.sweep import Findings, Sweep
 from bench.trial import Result, Trial
-from bench.units import listed, nanoseconds
+from bench.units import nanoseconds
 from bench.workload.spec import Call, Workload
 
 if TYPE_CHECKING:
@@ -63,37 +59,16 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     return {
         "interrupted": float(len(orders)),
         "sent": mean(each.result == "sent" for each in orders),
-        "given_up": mean(each.result != "sent" for each in orders),
         "postage_lost": mean(each.result == "returned" for each in orders),
         "ended_p50_s": median(ended),
         "ended_max_s": max(ended),
     }
 
 
-def conclude(result: SweepResult) -> Conclusion:
-    """What each recovery saves, and how soon it is over."""
-    df = comparable(result, "sent")
-    df = df.assign(case=df["recovery"] + ", " + df["outage"] + " down")
-    short = df.assign(case=df["recovery"] + df["outage"].map({OUTAGES[0]: "", OUTAGES[1]: ", parcel service down"}))
-    sent = df.groupby("recovery", sort=False)["sent"].mean()
-    found = listed([f"{recovery} recovery completes {shown(share, 'share')}" for recovery, share in sent.items()])
-    columns = {
-        "interrupted orders completed": statistic("sent", "share", "mean"),
-        "recalled, with postage lost": statistic("postage_lost", "share", "mean"),
-        "median end after the restart": statistic("ended_p50_s", "s", "mean"),
-        "last end after the restart": statistic("ended_max_s", "s", "mean"),
-    }
-    return Conclusion(
-        answer=f"Of the orders that a crash interrupts, {found}. This assumes that buyers wait and still want them.",
-        table=compared(df, "case", columns, heading="recovery"),
-        details=["Assumes that compensating a step takes as long as doing it."],
-        panels=[
-            pairs(short, "case", {"": "sent"}, scale=100.0, title="Interrupted orders that are completed",
-                  x_label="interrupted orders completed [%]"),
-            pairs(short, "case", {"median order": "ended_p50_s", "last order": "ended_max_s"}, title="When they end",
-                  x_label="time from restart to end [s]"),
-        ],
-    )  # fmt: skip
+def lead(found: Findings) -> str:
+    """What each recovery saves."""
+    forward, backward = (min(found.every("sent", recovery=each)) for each in ("forward", "backward"))
+    return f"Of the orders that a crash interrupts, forward recovery completes {forward}, and backward {backward}."
 
 
 sweep = Sweep(
@@ -104,8 +79,20 @@ sweep = Sweep(
     trial=trial,
     measure=measure,
     seeds=10,
-    metric="given_up",
-    conclude=conclude,
+    metric="sent",
+    show=["sent", "postage_lost", "ended_p50_s", "ended_max_s"],
+    titles={
+        "sent": "orders completed",
+        "postage_lost": "recalled",
+        "ended_p50_s": "median end after the restart",
+        "ended_max_s": "last end",
+    },
+    shares=["sent", "postage_lost"],
+    maximised=["sent"],
+    lead=lead,
+    plots=[{"kind": "bar", "x": "recovery", "y": y, "by": "outage"} for y in ("sent", ["ended_p50_s", "ended_max_s"])],
+    stated=["Buyers wait, and still want their orders."],
+    biases=("Compensating a step takes as long as doing it.",),
     axes={
         "recovery": "What a restarted orchestrator does with unfinished sagas: continue them (forward), or "
         "compensate those that have not reached their pivot (backward).",

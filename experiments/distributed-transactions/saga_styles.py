@@ -15,11 +15,7 @@ from bench.faults.spec import Crash
 from bench.history.history import OK
 from bench.history.readers.columns import operations_of
 from bench.network import Constant, Network
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import ahead, alone, comparable, credited, filled
-from bench.sweep.panels import lines
-from bench.sweep.subsets import only
+from bench.sweep import Findings, Model, Part, Sweep
 from bench.trial import Result, ServiceTimes, Trial
 from bench.units import nanoseconds
 from bench.workload.spec import Workload
@@ -103,42 +99,13 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     }
 
 
-def conclude(result: SweepResult) -> Conclusion:
-    """Both styles by the number of steps."""
-    df = comparable(result, "order_s", "questions")
-    df = df.assign(model=[predicted_s(row.style, row.steps) for row in df.itertuples()])
-    calm, hanging = (df[df["part"] == part] for part in ("calm", "an order hangs"))
-    panels = []
-    style = {"by": "style", "x_label": "steps per order"}
-    if len(calm):
-        panels += [
-            lines(calm, "steps", "order_s", model="model", mean=True, scale=1e3, title="Latency of an order",
-                  y_label="mean latency of an order [ms]", **style),
-            lines(calm, "steps", "messages", title="Messages between servers", y_label="messages per order", **style),
-        ]  # fmt: skip
-    if hanging["questions"].notna().any():
-        title = "Queries to find a stuck order"
-        panels.append(lines(hanging, "steps", "questions", mean=True, title=title, y_label=title.lower(), **style))
-    most = df[df["steps"] == df["steps"].max()]
-    merits = [
-        (ahead(most[most["part"] == "calm"], "style", "order_s"), "had the lowest latency"),
-        (ahead(most, "style", "lines"), "needed the fewest changes for a new step"),
-        (ahead(most, "style", "questions"), "located a stuck order with the fewest queries"),
-    ]
-    found = credited((winner and f"{winner} sagas", merit) for winner, merit in merits)
-    found = found or "these trials cannot distinguish the styles"
-    columns = {
-        "mean latency": only(statistic("order_s", "s"), part="calm"),
-        "messages per order": only(statistic("messages"), part="calm"),
-        "lines changed for a new step": statistic("lines", source="computed"),
-        "queries to find a stuck order": statistic("questions", how="mean"),
-    }
-    return Conclusion(
-        answer=alone(df, "style")
-        or f"With {df['steps'].max()} steps, {found}. This assumes that events need no broker.",
-        table=filled(compared(most, "style", columns)),
-        details=["Events go straight to the next service here. With a broker, see `bench sweep saga_broker`."],
-        panels=panels,
+def lead(found: Findings) -> str:
+    """Speed against the ease of finding an order."""
+    slow, fast = (found.of("order_s", part="calm", style=style, steps=14) for style in STYLES)
+    few, many = (found.of("questions", part="an order hangs", style=style, steps=14) for style in STYLES)
+    return (
+        f"With 14 steps, choreography takes {fast} per order instead of an orchestrator's {slow}, but needs {many} "
+        f"queries to find a stuck order instead of {few}."
     )
 
 
@@ -152,7 +119,25 @@ sweep = Sweep(
     measure=measure,
     seeds=5,
     metric="order_s",
-    conclude=conclude,
+    titles={
+        "order_s": "mean latency",
+        "messages": "messages per order",
+        "lines": "lines changed for a new step",
+        "questions": "queries to find a stuck order",
+    },
+    parts={
+        "calm": Part("An order of 14 steps", ["order_s", "messages", "lines"], where={"steps": 14}),
+        "an order hangs": Part("The parcel service is down", ["questions"], where={"steps": 14}),
+    },
+    expected=[
+        Model("formula", "order_s", lambda part, style, steps: predicted_s(style, steps) if part == "calm" else None)
+    ],
+    lead=lead,
+    plots=[
+        {"x": "steps", "y": ["order_s", "messages"], "by": "style", "where": {"part": "calm"}},
+        {"x": "steps", "y": "questions", "by": "style", "where": {"part": "an order hangs"}},
+    ],
+    stated=["Events go straight to the next service. The sweep saga_broker adds a broker."],
     axes={
         "part": "The scenario: no faults (calm), or the parcel service is down for 1 s and clients ask where their "
         "order is stuck (an order hangs).",

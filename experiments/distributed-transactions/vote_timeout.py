@@ -7,20 +7,12 @@ coordinator waits until one of these quantiles, and aborts every transaction wit
 from __future__ import annotations
 
 from math import log
-from typing import TYPE_CHECKING
 
 from bench.network import Constant, Exponential, Network
-from bench.results.answer import number
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import comparable
-from bench.sweep.panels import lines
-from bench.trial import Result, ServiceTimes, Trial
+from bench.sweep import Findings, Model, Part, Sweep
+from bench.trial import ServiceTimes, Trial
 from bench.trial.presets import commits
 from bench.units import nanoseconds
-
-if TYPE_CHECKING:
-    from bench.trial.record import RunRecord
 
 DELAY_S, FORCE_S, VOTE_S = 0.0005, 0.00025, 0.005
 """One way; a sync; the mean time that a vote takes beside them."""
@@ -63,36 +55,13 @@ def trial(participants: int, quantile: float, load_s: float) -> Trial:
     )
 
 
-def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
-    """The share of attempts that were aborted under the load; what follows it asks for the same keys."""
-    ended = [mark.name for mark in record.marks if mark.at < result.spec.duration]
-    aborted, committed = ended.count("aborted"), ended.count("committed")
-    return {"aborted": aborted / (aborted + committed)}
-
-
-def conclude(result: SweepResult) -> Conclusion:
-    """The rule, and whether it holds."""
-    df = comparable(result, "aborted")
-    if not len(df):
-        return Conclusion(answer="No trial was complete.")
-    df = df.assign(
-        model=[needless(row.quantile, row.participants) for row in df.itertuples()],
-        waited=[f"timeout at p{100 * quantile:g}" for quantile in df["quantile"]],
-    )
-    most = df["participants"].max()
-    columns = {
-        "vote timeout": lambda rows: number(timeout(rows["quantile"].iloc[0]), "s", "computed"),
-        f"attempts aborted, {most} participants": statistic("aborted", "share", "mean"),
-        "predicted": statistic("model", "share", source="computed"),
-    }
-    answer = (
+def lead(found: Findings) -> str:
+    """The rule that the table confirms."""
+    most = int(found.trials()["participants"].max())
+    return (
         "If a share a of transactions may abort needlessly, wait for the quantile 1 - a/N of one participant's vote "
-        f"time. For 0.1% and N = {most}, that is the quantile {quantile_for(0.001, most):.5f}."
+        f"time, which for 0.1% and N = {most} is {quantile_for(0.001, most):.5f}."
     )
-    panel = lines(df, "participants", "aborted", by="waited", model="model", title="Aborts without a failure",
-                  scale=100.0, y_label="attempts aborted needlessly [%]", mean=True)  # fmt: skip
-    table = compared(df[df["participants"] == most], "quantile", columns, heading="quantile of the vote time")
-    return Conclusion(answer=answer, table=table, panels=[panel])
 
 
 sweep = Sweep(
@@ -100,10 +69,12 @@ sweep = Sweep(
     question="How long should a coordinator wait for votes?",
     grid={"participants": [2, 5, 10, 20], "quantile": [0.9, 0.99, 0.999], "load_s": [5.0]},
     trial=trial,
-    measure=measure,
     seeds=5,
-    metric="aborted",
-    conclude=conclude,
+    metric="aborted_share",
+    parts={"most": Part("With 20 participants", ["aborted"], where={"participants": 20})},
+    expected=[Model("formula", "aborted_share", needless)],
+    lead=lead,
+    plots=[{"x": "participants", "y": "aborted", "by": "quantile", "statistic": "mean"}],
     axes={
         "participants": "Number of servers that each transaction writes to. One late vote aborts it, so more "
         "participants mean more aborts.",

@@ -7,22 +7,12 @@ further trials the coordinator of 16 clients is killed, and restarted after some
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from bench.faults.spec import Crash
-from bench.results.answer import Metric, number, shown, words
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import Column, compared, statistic
-from bench.sweep.findings import comparable
-from bench.sweep.panels import lines
-from bench.sweep.subsets import only
+from bench.sweep import Findings, Part, Sweep
 from bench.systems.registry import description_of
 from bench.trial import Trial
-from bench.units import nanoseconds, plural
+from bench.units import nanoseconds
 from bench.workload.spec import Workload
-
-if TYPE_CHECKING:
-    import pandas as pd
 
 PLACES = {"PostgreSQL, asked directly": None, "PostgreSQL": "postgres", "MariaDB": "mariadb", "both": "both"}
 """Where the accounts are -> the setting ``rows``."""
@@ -59,56 +49,15 @@ def where(accounts: str, clients: int, down_s: float) -> bool:
     return not down_s or (accounts == "both" and clients == LOOPS)
 
 
-def _peak(rows: pd.DataFrame) -> Metric:
-    """The median throughput with the number of clients at which it is highest."""
-    medians = rows.groupby("clients")["throughput_ops_s"].median()
-    return number(medians.max(), "", "measured") if len(medians) else words("-")
-
-
-def conclude(result: SweepResult) -> Conclusion:
+def lead(found: Findings) -> str:
     """What both databases carry beside one, and how long rows stay locked."""
-    frame = comparable(result)
-    if frame.empty:
-        return Conclusion(answer="No trial was complete.")
-    calm, dead = frame[frame["down_s"] == 0], frame[frame["down_s"] > 0]
-    said, killed, panels = [], [], []
-    columns: dict[str, Column] = {}
-    if len(calm):
-        most = calm.groupby(["accounts", "clients"])["throughput_ops_s"].median().groupby("accounts").max()
-        single = most.reindex(["PostgreSQL", "MariaDB"]).max()
-        if "both" in most and single > 0:
-            said.append(f"Two databases reach {most['both'] / single:.0%} of the throughput of one.")
-        else:
-            said.append(f"The highest throughput is {most.max():,.0f} transfers per second.")
-        fewest = int(calm["clients"].min())
-        columns["most transfers per second"] = only(_peak, down_s=0)
-        columns[f"latency, {plural(fewest, 'client')}"] = only(statistic("p50_s", "s"), down_s=0, clients=fewest)
-        panels += [
-            lines(calm, "clients", "throughput_ops_s", by="accounts", title="Throughput", log_x=True,
-                  y_label="transfers per second"),
-            lines(calm, "clients", "p50_s", by="accounts", title="Latency", y_label="median latency [ms]", scale=1e3,
-                  log_x=True, log_y=True, from_zero=False),
-        ]  # fmt: skip
-    for down_s, trials in dead.groupby("down_s"):
-        left, blocked = trials["branches.in_doubt"].median(), trials["branches.blocked_s"].median()
-        killed.append(
-            f"A coordinator that dies {DEATHS} times for {down_s:g} s leaves {left:.0f} branches prepared in all; the "
-            f"last is free after {blocked:.1f} s."
-        )
-    if len(dead):
-        longest = dead["down_s"].max()
-        locked = dead[dead["down_s"] == longest]["branches.blocked_s"].median()
-        said.append(f"When the coordinator is down for {longest:g} s, rows stay locked for {shown(locked, 's')}.")
-        columns[f"branches in doubt after {DEATHS} kills"] = only(statistic("branches.in_doubt"), down_s=longest)
-        columns[f"rows locked, coordinator down {longest:g} s"] = only(
-            statistic("branches.blocked_s", "s"), down_s=longest
-        )
-    valid = int((frame["verdict"] == "valid").sum())
-    return Conclusion(
-        answer=" ".join(said),
-        table=compared(frame, "accounts", columns, heading="accounts in"),
-        details=[*killed, f"{valid} of {len(frame)} histories are valid."],
-        panels=panels,
+    both, single = (
+        max(found.every("throughput", accounts=each, down_s=0)) for each in ("both", ["PostgreSQL", "MariaDB"])
+    )
+    locked = max(found.every("branches.blocked_s"))
+    return (
+        f"Two databases reach {both.value / single.value:.0%} of the throughput of one, and when the coordinator is "
+        f"down for {locked.at('down_s')}, rows stay locked for {locked}."
     )
 
 
@@ -122,7 +71,15 @@ sweep = Sweep(
     seeds=0,
     live=2,
     metric="throughput_ops_s",
-    conclude=conclude,
+    titles={"branches.in_doubt": f"branches in doubt after {DEATHS} kills", "branches.blocked_s": "rows stay locked"},
+    parts={
+        "calm": Part("Without faults", ["throughput"], where={"down_s": 0.0}),
+        "killed": Part(
+            "The coordinator is killed", ["branches.in_doubt", "branches.blocked_s"], where={"down_s": [1.0, 5.0]}
+        ),
+    },
+    lead=lead,
+    plots=[{"x": "clients", "y": ["throughput", "p50"], "by": "accounts", "where": {"down_s": 0.0}}],
     axes={
         "accounts": "Where the accounts are: in PostgreSQL without a coordinator (asked directly), in PostgreSQL or "
         "MariaDB behind the coordinator, or spread over both, which needs two-phase commit.",

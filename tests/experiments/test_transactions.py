@@ -5,7 +5,6 @@ from __future__ import annotations
 import runpy
 from typing import Any
 
-import pandas as pd
 import pytest
 
 from bench.provenance import ROOT
@@ -16,8 +15,7 @@ def measured(script: str, index: str | list[str], *overrides: str) -> Any:
     """The trials by these axes; all are valid, and the script can conclude from them."""
     name = f"distributed-transactions/{script}"
     result = small.run(name, *overrides)
-    conclusion = small.concluded(name, result)
-    assert conclusion.table or conclusion.ruling
+    small.concluded(name, result)
     df = result.complete()
     assert set(df["verdict"]) == {"valid"}
     return df.set_index(index).sort_index()
@@ -33,7 +31,7 @@ def test_who_is_freed_depends_on_the_moment_and_on_where_the_coordinator_runs() 
         ("faster, on an acceptor", 0.67, 0.67),
         ("faster, on an acceptor, spread", 0.02, 0.67),
     ):
-        found = df.loc[way, "atomic-commitment.blocking_max_s"].tolist()
+        found = df.loc[way, "in_doubt_s"].tolist()
         assert found == pytest.approx([voted_s, never_asked_s], abs=0.02), way
 
 
@@ -79,15 +77,5 @@ def test_the_drawing_of_three_phase_commit_is_that_of_its_schedule() -> None:
 @pytest.mark.long
 def test_protocols_with_the_same_timeout_each_show_their_time_in_doubt() -> None:
     name = "distributed-transactions/commit_protocols"
-    result = small.run(name, "part=crash", "way=3PC,Paxos Commit", "rtt_s=0.01", "down_s=1")
-    (panel,) = small.script(name).sweep.conclude(result).panels
-    assert [text.get_text() for text in panel.draw().axes[0].texts] == ["0.65", "0.67"]
-
-
-@pytest.mark.parametrize(
-    ("events_s", "said"), [(0.97, "are neither clearly"), (0.5, "are faster"), (2.5, "are slower")]
-)
-def test_a_saga_style_wins_only_by_the_margin_of_an_answer(events_s: float, said: str) -> None:
-    finding = runpy.run_path(str(ROOT / "experiments/distributed-transactions/saga_broker.py"))["_finding"]
-    rows = [(*each, 0.0, seed) for each in (("orchestrator", 1.0), ("events", events_s)) for seed in range(3)]
-    assert said in finding(pd.DataFrame(rows, columns=["style", "order_s", "broker_s", "seed"]))
+    found = small.findings(name, "part=crash", "way=3PC,Paxos Commit", "rtt_s=0.01", "down_s=1")
+    assert [each.value for each in found.every("in_doubt_s")] == pytest.approx([0.65, 0.67], abs=0.01)

@@ -154,7 +154,11 @@ def _of_the_script(fields: list[_Field], summary: Summary) -> list[_Field]:
         return fields
     names = [*summary.goal.columns.values(), *(each.name for each in summary.asked)]
     named = [each for name in dict.fromkeys(names) for each in fields if each.metric and each.metric.name == name]
-    return [*named, *(each for each in fields if each.alarms or each.heading == "limit")] if named else fields
+    # The short trials that a ``compute`` function scripts are often void, which says nothing about its numbers.
+    trials = [each for group in summary.groups for each in group.trials]
+    judged = any(each.protocol or each.error or each.verdict == "invalid" for each in trials)
+    others = [each for each in fields if (each.alarms and judged) or each.heading == "limit"]
+    return [*named, *others] if named else fields
 
 
 def _ranked(fields: Sequence[_Field], summary: Summary) -> list[_Field]:

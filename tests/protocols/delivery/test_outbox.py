@@ -17,7 +17,7 @@ from bench.runtime.sim.run import Simulation
 from bench.theory.outbox import skipped_share
 from bench.trial import Trial
 from bench.workload.spec import Workload
-from tests.experiments.small import concluded, run
+from tests.experiments.small import findings, run
 from tests.protocols.test_conformance import Killer
 
 MS = 1_000_000
@@ -97,7 +97,8 @@ def test_the_cap_is_a_batch_an_interval_and_the_lag_half_an_interval() -> None:
 
 @pytest.mark.long
 def test_the_sweeps_conclude() -> None:
-    answer = concluded(POLLING, run(POLLING, "poll_s=0.03,0.3", "duration_s=1")).answer
-    assert "by cursor skipped up to" in answer and "by pending or watermark skipped none" in answer
-    name = "exactly-once/outbox_or_commit"
-    assert "100% with an outbox and 0% with two-phase commit" in concluded(name, run(name)).answer
+    found = findings(POLLING, "poll_s=0.03,0.3", "duration_s=1")
+    assert max(found.every("skipped", reads="cursor")).value > 0
+    assert max(found.every("skipped", reads=["watermark", "pending"])).value == 0
+    accepted = findings("exactly-once/outbox_or_commit").every("accepted", part="outage")
+    assert [each.value for each in accepted] == [0, 1, 1]

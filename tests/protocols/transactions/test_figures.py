@@ -108,9 +108,9 @@ def test_spanners_commits_by_number_of_participants(work_s: float, published_ms:
     result = small.run(name, f"participants={','.join(map(str, published_ms))}", f"work_s={work_s}")
     measured_ms = 1e3 * result.complete().set_index("participants")["commit_s"]
     assert measured_ms.to_dict() == pytest.approx(published_ms, rel=0.2)
-    table = small.concluded(name, result).table
-    assert table is not None and table.columns[-1] == "latency in Spanner"
-    assert [row.metrics[-1].value for row in table.rows] == pytest.approx([ms / 1e3 for ms in published_ms.values()])
+    small.concluded(name, result)
+    (spanner,) = result.description.expected
+    assert [value for _, value in spanner.values] == [ms / 1e3 for ms in published_ms.values() if work_s]
 
 
 @pytest.mark.long
@@ -120,4 +120,4 @@ def test_needless_aborts_of_a_vote_timeout(participants: int, load_s: int, share
     name = "distributed-transactions/vote_timeout"
     assert small.script(name).needless(0.999, participants) == pytest.approx(share, rel=0.01)
     result = small.run(name, f"participants={participants}", "quantile=0.999", f"load_s={load_s}")
-    assert result.complete("aborted")["aborted"].iloc[0] == pytest.approx(share, rel=0.15)
+    assert result.complete()["aborted_share"].iloc[0] == pytest.approx(share, rel=0.15)
