@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from operator import attrgetter
 from typing import Any
 
@@ -40,6 +40,7 @@ class Group:
     A group with ``cells`` is one setting of a sweep with ``choose``. It has the trials of all these cells, and its
     value of a metric is that of the worst of them.
 
+    ``same_faults`` names the conditions that change no fault.
     ``cell`` has the values of all axes. ``expected`` maps a metric and the name of a paper or formula to its value.
     """
 
@@ -50,6 +51,7 @@ class Group:
     conditions: tuple[str, ...] = ()
     variant: str = ""
     cells: tuple[Group, ...] = ()
+    same_faults: tuple[str, ...] = ()
     cell: Mapping[str, Any] = field(default_factory=dict)
     expected: Mapping[tuple[str, str], float] = field(default_factory=dict)
 
@@ -62,7 +64,8 @@ class Group:
     def fault_axes(self) -> tuple[str, ...]:
         """The ``conditions`` that its trials can spell out as faults. A computed cell has no faults to show."""
         axes = self.conditions if self.trials[0].protocol else ()
-        return tuple(axis for axis in axes if axis != "protocol")  # variants that differ in their load or network
+        # Variants may differ in their load or network.
+        return tuple(axis for axis in axes if axis not in ("protocol", *self.same_faults))
 
     @property
     def protocol(self) -> str:
@@ -129,7 +132,7 @@ def groups_of(result: SweepResult) -> list[Group]:
     for cell, row in result.in_cells():
         trials.setdefault((cell, row.result.runtime), []).append(row.result)
     described = result.description
-    return [
+    groups = [
         Group(
             {name: points[cell][name] for name in varying},
             runtime,
@@ -141,6 +144,14 @@ def groups_of(result: SweepResult) -> list[Group]:
         )
         for cell, runtime in sorted(trials, key=lambda each: (each[0], each[1] != "ray"))
     ]
+    same = tuple(axis for axis in described.conditions if axis in varying and groups and _has_same_faults(axis, groups))
+    return [replace(group, same_faults=same) for group in groups] if same else groups
+
+
+def _has_same_faults(axis: str, groups: Sequence[Group]) -> bool:
+    lines = [[group.trials[0].spec for group in line] for line in lines_along(axis, groups) if len(line) > 1]
+    alike = all((spec.faults, spec.nemesis) == (line[0].faults, line[0].nemesis) for line in lines for spec in line)
+    return axis != "fault" and bool(lines) and alike
 
 
 def _expected_at(point: dict[str, Any], expected: Sequence[Expected]) -> dict[tuple[str, str], float]:
@@ -170,6 +181,7 @@ def settings_of(cells: Sequence[Group], choose: Sequence[str], points: Sequence[
             conditions=own[0].conditions,
             variant=own[0].variant,
             cells=tuple(own),
+            same_faults=own[0].same_faults,
             expected=own[0].expected if len(own) == 1 else {},
         )
         for (_, runtime), own in settings.items()

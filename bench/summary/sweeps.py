@@ -184,6 +184,8 @@ class Summary:
         """Return the decisions from the trials of one runtime. Live and simulated trials are never pooled."""
         if self.by_setting is not None:
             return self.by_setting.decisions_in(runtime)
+        if self.own_table and not (self.has_goal or self.raced or self.of_settings):
+            return ()  # the script asks about effects
         # Void cells take part, so that a setting that failed under one condition is not recommended under all.
         cells = [group for group in self.groups if group.runtime == runtime]
         conditions = conditions_of(cells)

@@ -171,7 +171,7 @@ sweep = Sweep(
     ],
     biases=(
         "Three-phase commit is safe only if no message is ever later than its timeout.",
-        "A coordinator's messages to all participants leave together. For a crash between them, see the sweep in_doubt.",
+        "A coordinator's messages to all participants leave together. The sweep in_doubt has a crash between them.",
         "A message takes 5 us of work. For a slower coordinator, see the sweep commit_fanout.",
     ),
     axes={

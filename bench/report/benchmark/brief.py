@@ -335,7 +335,9 @@ def _table(summary: Summary, fields: Sequence[_Field], chosen: Collection[Group]
             whole = (replace(row[0], trials=tuple(trial for group in row for trial in group.trials)) for row in rows)
             columns.append((Column(VERDICT), [_bare(verdict_cell(group, ())) for group in whole]))
         else:
-            columns += _across(each, rows, across, chosen if by_column and each is ranked else ())
+            spread = _across(each, rows, across, chosen if by_column and each is ranked else ())
+            # A paper may have values for only some of the columns.
+            columns += [one for one in spread if each in fields or any(cell.text != "-" for cell in one[1])]
     said = [f"{LEADS} marks the leading setting under that condition."] * by_column
     said += [f"{len(rows)} of {len(every):,} rows are shown; the report has all."] * (len(rows) < len(every))
     cells = [list(row) for row in zip(*(cells for _, cells in columns), strict=True)]

@@ -11,8 +11,9 @@ from bench.errors import UsageError
 from bench.refresh.pages import Includes
 from bench.report.pages.first_screen import Opening, opening
 from bench.report.render import kept_in, render
-from bench.sweep import Conclusion, Findings, Model, Options, Part, Sweep, SweepResult, execute
+from bench.sweep import Conclusion, Findings, Model, Options, Part, Sweep, SweepResult, execute, summarize
 from bench.sweep.concluding import conclusion_of
+from tests.experiments.small import run as run_script
 
 
 def cost(part: str, seed: int, servers: int = 1, delay_s: float = 0.0) -> dict[str, float]:
@@ -100,6 +101,11 @@ def test_a_published_result_has_the_table_of_each_part(tmp_path: Path, monkeypat
     assert all(row in pages.table("mesh") for row in ("| 9 | 36 | 40.5 |", "| 20 ms | 40.0 ms |"))
     only = pages.table("mesh", ["round trip"])
     assert "| 20 ms | 40.0 ms |" in only and "| 36 |" not in only
+
+
+def test_a_condition_that_changes_no_fault_is_not_spelled_as_one() -> None:
+    result = run_script("distributed-transactions/saga_broker", "style=events", "broker_s=0,0.004")
+    assert [group.fault_axes for group in summarize(result).groups] == [(), ()]
 
 
 def test_a_sentence_that_fails_keeps_the_trials(tmp_path: Path) -> None:
