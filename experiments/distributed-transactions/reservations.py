@@ -54,12 +54,11 @@ def wanted_s(think_s: float, lost: float) -> float:
 
 def trial(expiry_s: float, abandons: float, think_s: float, lasts: float) -> Trial:
     """Long enough for as many reservations to expire as are made, and then as long again ``lasts`` times."""
-    warmup_s = max(expiry_s, 4 * think_s)  # until then, the number of buyers who are thinking still grows
     return Trial(
         protocol="tcc",
         nodes=4,
-        warmup=nanoseconds(warmup_s),
-        duration=nanoseconds(warmup_s + expiry_s * lasts),
+        warmup=nanoseconds(expiry_s),
+        duration=nanoseconds(expiry_s * (1 + lasts)),
         liveness=nanoseconds(3 * expiry_s + 20 * think_s),
         network=Network(latency=Constant(nanoseconds(0.001))),
         service=ServiceTimes(message=0, byte=0.0, wakeup=0),

@@ -240,7 +240,8 @@ def opening(result: SweepResult, answer: str, table: Comparison | None, ruling: 
     raced: list[str] = []
     contested = True
     reason, brief, mark = advice.first_violation(result), None, MARKS[DECIDED]
-    if trial is not None and trial.protocol and not groups and table is None:
+    scripted = table is not None or described.own_table or described.parts
+    if trial is not None and trial.protocol and not groups and not scripted:
         table = trial_digest(trial)
         lines = [*violations, *lines] if lines else [single_trial.answer(trial)]
         violations, reason, ruling = [], [], None
