@@ -40,7 +40,7 @@ def test_the_clock_of_the_progress_lines_starts_before_the_verb_is_imported(benc
 
 @pytest.mark.parametrize("command", COMMANDS, ids=["sweep", "study"])
 def test_the_answer_comes_before_the_plots_and_ctrl_c_then_loses_nothing(bench, monkeypatch, tmp_path, command):
-    def interrupt():
+    def interrupt(figure):
         raise KeyboardInterrupt
 
     with monkeypatch.context() as patch:
