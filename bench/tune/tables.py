@@ -8,6 +8,7 @@ from dataclasses import replace
 from typing import Any
 
 from ..report.benchmark.table import axis_columns, legend_of, metric_cell, scores_of
+from ..report.sentences.numbers import POOLED
 from ..report.sentences.phrases import outcome_noun
 from ..report.tables.model import cell_anchor
 from ..results.answer import Choice, Comparison, Metric, Source, words
@@ -84,7 +85,12 @@ def brief(trials: Trials) -> Table:
     columns = axis_columns(groups)
     labels = len(columns)
     for metric in (each for each in deciding(trials, groups) if each.name not in other):
-        columns.append((metric.title, [_metric(metric, group) for group in groups]))
+        cells = [_metric(metric, group) for group in groups]
+        note = next((each for each in trials.study.objectives if each.column == metric.name), None)
+        # An objective is the median of single trials, and the table must have the number that the answer has.
+        if note is not None and any(each.below == POOLED for each in cells):
+            cells = [_objective(each, note) for each, _ in trials.finalists]
+        columns.append((metric.title, cells))
     rows = [list(row) for row in zip(*(cells for _, cells in columns), strict=True)]
     legend = legend_of(groups, [cell for row in rows for cell in row[labels:]])
     return _judged(Table([Column(name) for name, _ in columns], rows, legend, (), labels, legend=legend), trials)
