@@ -27,8 +27,9 @@ or other code are never pooled.
 The report is one HTML file that needs no network. With --markdown there is report.md beside it, with its plots as PNG
 files in figures/, to be put into a README.
 
-Each row of a report leads to its trials. Up to 50 have a page there: flagged trials, and the median trial of
-each cell. --trial writes the page of any trial, with its logs in full. It replays a simulated trial to do so.
+Each row of a report leads to its trials. Of up to 120 trials, each has a page there. Of more, 50 have one: flagged
+trials, and the median trial of each cell. --trial writes the page of any trial, with its logs in full. It replays a
+simulated trial to do so.
 
 If --out ends in .csv, .md or .tex, it gets the report's first table instead, with all its rows. The LaTeX needs the
 package booktabs. For a plot as PDF, SVG or PNG, use bench plot.

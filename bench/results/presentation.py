@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Any
 
 import msgspec
@@ -44,8 +45,11 @@ class Expected(msgspec.Struct, frozen=True):
     values: tuple[tuple[Point, float], ...]
     source: str = ""
 
-    def at(self, point: Point) -> float | None:
-        """Its value for the cell at this point; None if it has none."""
-        wanted = {axis: frozen(value) for axis, value in point.items()}
-        found = (value for own, value in self.values if {axis: frozen(each) for axis, each in own.items()} == wanted)
-        return next(found, None)
+    def at(self, points: Sequence[Point]) -> list[float | None]:
+        """Its value for the cell at each of these points; None where it has none."""
+        known = {_key(point): value for point, value in self.values}
+        return [known.get(_key(point)) for point in points]
+
+
+def _key(point: Point) -> str:
+    return repr(sorted((axis, frozen(value)) for axis, value in point.items()))

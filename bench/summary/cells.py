@@ -11,7 +11,6 @@ from typing import Any
 from ..results.grid import PART, UNUSED, describe, show
 from ..results.joined import ORIGINS
 from ..results.own import is_own
-from ..results.presentation import Expected
 from ..results.result import SweepResult
 from ..results.variables import variable_names
 from ..spec.declaration import SETTING
@@ -132,6 +131,7 @@ def groups_of(result: SweepResult) -> list[Group]:
     for cell, row in result.in_cells():
         trials.setdefault((cell, row.result.runtime), []).append(row.result)
     described = result.description
+    expected = {(each.metric, each.name): each.at(points) for each in described.expected}
     groups = [
         Group(
             {name: points[cell][name] for name in varying},
@@ -140,7 +140,7 @@ def groups_of(result: SweepResult) -> list[Group]:
             conditions=described.conditions,
             variant=described.variant_at(points[cell]),
             cell=points[cell],
-            expected=_expected_at(points[cell], described.expected),
+            expected={key: value for key, values in expected.items() if (value := values[cell]) is not None},
         )
         for cell, runtime in sorted(trials, key=lambda each: (each[0], each[1] != "ray"))
     ]
@@ -152,10 +152,6 @@ def _has_same_faults(axis: str, groups: Sequence[Group]) -> bool:
     lines = [[group.trials[0].spec for group in line] for line in lines_along(axis, groups) if len(line) > 1]
     alike = all((spec.faults, spec.nemesis) == (line[0].faults, line[0].nemesis) for line in lines for spec in line)
     return axis != "fault" and bool(lines) and alike
-
-
-def _expected_at(point: dict[str, Any], expected: Sequence[Expected]) -> dict[tuple[str, str], float]:
-    return {(each.metric, each.name): value for each in expected if (value := each.at(point)) is not None}
 
 
 def settings_of(cells: Sequence[Group], choose: Sequence[str], points: Sequence[Mapping[str, Any]]) -> list[Group]:

@@ -256,7 +256,8 @@ def summarize(result: SweepResult) -> Summary:
     measured = {name for each in trials for name in (*each.figures, *each.unmeasured)} if description.want else ()
     own = {*measured, *description.titles, *description.shares}  # a part of the grid may measure only some
     goal = goal_of(description.want, own).with_own(description.titles, description.shares, description.maximised)
-    measures = measures_of(groups, [*script_metric, *goal.columns.values(), *description.shown])
+    of_parts = [name for part in description.parts for name in part.show]
+    measures = measures_of(groups, [*script_metric, *goal.columns.values(), *description.shown, *of_parts])
     measures = tuple(goal.measure(each.name, trials) for each in measures)
     wanted = [goal.measure(goal.columns[key], trials) for key in goal.order]
     unjudged = [each for each in wanted if all(each.cost(group.estimate(each)) == math.inf for group in groups)]

@@ -116,7 +116,7 @@ def test_a_growing_backlog_is_overload_even_if_the_trial_is_complete() -> None:
 def test_the_latencies_of_a_closed_loop_with_an_outage_carry_a_warning() -> None:
     result = swept([fake.result(Trial(protocol="raft"), 1.69)])
     assert column(result, "p99") == ["10.0 ms *"]
-    assert "latencies omit the outage and meet a bound only if it does" in opening(result, "", None).cautions[0]
+    assert "--rate" in opening(result, "", None).cautions[0]
 
 
 def test_hosts_and_disturbances_are_above_the_folds(monkeypatch: pytest.MonkeyPatch) -> None:

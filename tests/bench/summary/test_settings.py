@@ -139,7 +139,7 @@ def test_a_race_adds_trials_to_every_cell_of_a_setting(tmp_path: Path) -> None:
 
 
 @pytest.mark.long
-def test_only_the_users_goal_is_a_gate(tmp_path: Path) -> None:
+def test_the_goal_of_a_script_is_a_gate_like_that_of_the_user(tmp_path: Path) -> None:
     unmet = Sweep(**{**vars(TOY), "want": "cost <= 1"})
-    assert execute(unmet, Options(out=tmp_path / "own", jobs=1)) == 0
+    assert execute(unmet, Options(out=tmp_path / "own", jobs=1)) == 4
     assert execute(TOY, Options(out=tmp_path / "asked", jobs=1, want="cost <= 1")) == 4

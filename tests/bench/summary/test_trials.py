@@ -57,7 +57,7 @@ def test_a_collapse_that_begins_late_is_overload() -> None:
     """Near its capacity, a slow replica serves well until the clients' retries tip it over, which some seeds do."""
     served = []
     for seed in range(1, 17):
-        result = simulated("ring", nodes=1, param="work_s=10ms", rate=80, duration=30, seed=seed, invariants=False)
+        result = simulated("ring", nodes=1, param="work_s=10ms", rate=84, duration=30, seed=seed, invariants=False)
         assert result.overloaded == (result.operations.info > 0) and result.verdict != "invalid", f"seed {seed}"
-        served += [result.operations.ok / (80 * 30)] * result.overloaded
+        served += [result.operations.ok / (84 * 30)] * result.overloaded
     assert len(served) < 16 and max(served) > 0.5, "some trials hold, and one collapses in its second half"

@@ -60,6 +60,12 @@ def test_each_part_has_only_its_own_axes_rows_and_metrics(tmp_path: Path) -> Non
     }
 
 
+def test_the_saved_table_has_the_metrics_of_all_parts() -> None:
+    result = run_script("exactly-once/outbox_or_commit", "way=outbox 10 ms")
+    headings = {column.name for column in opening(result, "", None).tables()["scores"].columns}
+    assert {"orders accepted", "answered after", "visible downstream after"} <= headings
+
+
 def test_the_stored_run_shows_the_same_without_its_script(tmp_path: Path) -> None:
     result, found, top = run(tmp_path)
     render(result, tmp_path / "report.html", found)
