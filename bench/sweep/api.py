@@ -111,6 +111,7 @@ class Sweep:
         lead: returns the sentence with which the answer begins, given the :class:`Findings`. A choice follows it, and
             the sweep's other sentences move to the report's details.
         expected: the values of papers and formulas. Each :class:`Model` stands beside its metric in tables and plots.
+        invitation: what to try next. The terminal shows it after the path of the report.
     """
 
     name: str
@@ -155,6 +156,7 @@ class Sweep:
     maximised: Sequence[str] = ()
     lead: Callable[[Findings], str] | None = None
     expected: Sequence[Model] = ()
+    invitation: str = ""
 
     @declaring()
     def __post_init__(self) -> None:

@@ -33,7 +33,8 @@ def conclusion_of(sweep: Sweep, result: SweepResult) -> tuple[Conclusion, str | 
         warn_once(note, result.folder)
     sources = [f"{each.name}: {each.source}" for each in result.description.expected if each.source and each.values]
     details = (*conclusion.details, *dict.fromkeys(sources), *notes)
-    return replace(conclusion, panels=(*panels, *conclusion.panels), details=details), problem
+    invitation = conclusion.invitation or sweep.invitation
+    return replace(conclusion, panels=(*panels, *conclusion.panels), details=details, invitation=invitation), problem
 
 
 def _led(sentence: str, conclusion: Conclusion, sweep: Sweep, result: SweepResult) -> Conclusion:
