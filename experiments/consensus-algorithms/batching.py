@@ -6,21 +6,13 @@ up to 64 without waiting (section 10.2 of Ongaro's dissertation).
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 import msgspec
 
 from bench.network.presets import network as named
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.panels import lines, one_world
-from bench.sweep.subsets import only
+from bench.sweep import Findings, Sweep
 from bench.trial import ServiceTimes, Trial
 from bench.trial.presets import closed_loop
-from bench.units import listed, nanoseconds
-
-if TYPE_CHECKING:
-    import pandas as pd
+from bench.units import nanoseconds
 
 WINDOWS = {"one message at a time": 1, "pipelined": 64}
 
@@ -48,58 +40,21 @@ def trial(network: str, window: str, max_entries: int) -> Trial:
     )
 
 
-def _gains(ends: pd.DataFrame) -> str:
-    """What batches and the pipeline gain on the networks where each gains least."""
-    rates = ends.groupby(["network", "window", "max_entries"])["throughput_ops_s"].median()
-    least, most = ends["max_entries"].min(), ends["max_entries"].max()
+def lead(found: Findings) -> str:
+    """What batches and the pipeline gain, each on the network where it gains least."""
     single, pipelined = WINDOWS
-    gains = {
-        network: (rates[network, single, most] / alone, rates[network, pipelined, least] / alone)
-        for network in ends["network"].unique()
-        if least < most
-        and all((network, window, size) in rates for window in WINDOWS for size in (least, most))
-        and (alone := rates[network, single, least]) > 0
-    }
-    if not gains:
-        return f"The highest throughput is {rates.max():,.0f} operations per second."
-    batches, pipeline = (min(each) for each in zip(*gains.values(), strict=True))
+    most = max(each.point["max_entries"] for each in found.every("throughput"))
+    plain = found.every("throughput", window=single, max_entries=1)
+
+    def gain(**setting: object) -> float:
+        return min(
+            found.of("throughput", network=each.point["network"], **setting).value / each.value for each in plain
+        )
+
     return (
-        f"Batches of {most} entries give at least {batches:.1f} times the throughput of the smallest messages sent one "
-        f"at a time, and a pipeline alone at least {pipeline:.1f} times, on {listed(list(gains))}."
+        f"Batches of {most} entries give at least {gain(window=single, max_entries=most):.1f} times the throughput of "
+        f"one entry at a time, and a pipeline alone at least {gain(window=pipelined, max_entries=1):.1f} times."
     )
-
-
-def conclude(result: SweepResult) -> Conclusion:
-    """Gains over one entry at a time."""
-    df = result.complete()
-    if df.empty:
-        return Conclusion(answer="No trial was complete.")
-    details = []
-    for (network, runtime), rows in df.groupby(["network", "runtime"]):
-        medians = rows.groupby(["window", "max_entries"])["throughput_ops_s"].median()
-        for (window, size), rate in medians.items():
-            details.append(
-                f"{network}, {'live' if runtime == 'ray' else 'simulated'}, {window}, max_entries={size}: "
-                f"{rate:,.0f} operations per second."
-            )
-    world = one_world(df)
-    ends = world[world["max_entries"].isin([world["max_entries"].min(), world["max_entries"].max()])]
-    sizes = sorted(world["max_entries"].unique())
-    columns = {
-        f"operations per second, batches of {size}": only(statistic("throughput_ops_s"), max_entries=size)
-        for size in dict.fromkeys([sizes[0], *sizes[-3:]])
-    }
-    world = world.assign(setting=world["network"] + ", " + world["window"])
-    return Conclusion(
-        answer=f"{_gains(ends)} This assumes 64 clients, and links that keep order as TCP does.",
-        table=compared(world, "setting", columns, heading="network and sending"),
-        details=details,
-        panels=[
-            lines(world, "max_entries", "throughput_ops_s", by="setting", title="Batching and pipelining",
-                  x_label="largest batch [entries per message]", y_label="operations per second", log_x=True,
-                  log_y=True)
-        ],
-    )  # fmt: skip
 
 
 sweep = Sweep(
@@ -110,7 +65,9 @@ sweep = Sweep(
     seeds=5,
     live=0,
     metric="throughput_ops_s",
-    conclude=conclude,
+    show=["throughput_ops_s"],
+    lead=lead,
+    plots=[{"x": "max_entries", "y": "throughput", "by": ["network", "window"], "x_scale": "log", "y_scale": "log"}],
     axes={
         "network": "Network between the servers and clients, such as lan (one data centre) or continent (round trips "
         "of tens of milliseconds). `bench list networks` shows all.",

@@ -11,7 +11,7 @@ lies between the two.
 from __future__ import annotations
 
 import dataclasses
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import msgspec
 
@@ -21,26 +21,20 @@ from bench.faults.spec import Byzantine
 from bench.history import OK
 from bench.network import Lognormal, Network
 from bench.provenance import provenance
-from bench.results.answer import Choice, Comparison, Metric, number, shown, words
 from bench.runtime.sim.machine import Machine
 from bench.runtime.sim.run import Simulation
 from bench.runtime.sim.world import World
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import share_of
-from bench.sweep.panels import lines, pairs, tables
+from bench.sweep import Findings, Part, Sweep
 from bench.trial import Result, Trial
 from bench.trial.collecting import collected
 from bench.trial.mutation import load_family
 from bench.trial.params import build_configs
-from bench.units import listed, nanoseconds, plural
+from bench.units import nanoseconds
 from bench.workload.spec import Workload
 from protocols.consensus.raft.messages import Appended, AppendEntries, Done, Entry
 from protocols.family import Family, Liar, Lie
 from protocols.requests import Write
 from protocols.statemachine import Command
-
-if TYPE_CHECKING:
-    import pandas as pd
 
 SIGN, VERIFY = 60_000, 172_000
 """ns of CPU to sign 80 bytes with Ed25519, and to check that (the library that live nodes use, on one core here)."""
@@ -194,78 +188,13 @@ def lied(lie: str, seed: int) -> Result:
 
 
 def measured(part: str, seed: int, system: str = "", clients: int = 0, lie: str = "") -> dict[str, float | None]:
-    """The price, or what one lie did: whether it broke a promise, which (``by``), else how long nobody was served."""
+    """The price, or what one lie did: whether it broke a promise, or else how long nobody was served."""
     if part == "price":
         return price(system, clients, seed)
     result = lied(lie, seed)
     if result.violations:
-        return {"broken": 1.0, f"by.{result.violations[0].name}": 1.0}
+        return {"broken": 1.0}
     return {"broken": 0.0, "outage_s": result.unavailable_s}
-
-
-def _peaks(prices: pd.DataFrame) -> str:
-    """The peak throughput of the slowest system, beside that of the fastest."""
-    peaks = prices.groupby("system")["rate_ops_s"].max().sort_values()
-    slowest, fastest = (f"{name.replace(', ', ' (')})" for name in peaks.index[[0, -1]])
-    if len(peaks) == 1:
-        return f"{slowest} reaches {shown(peaks.max())} operations per second."
-    return f"{slowest} reaches {shown(peaks.min() / peaks.max(), 'share')} of the peak throughput of {fastest}."
-
-
-def _table(prices: pd.DataFrame, lies: pd.DataFrame) -> Comparison:
-    """Each system's price, and what lies did to it. Lies are only tried where signatures take time."""
-    columns = ["lowest median latency", "peak operations per second"] * bool(len(prices))
-    columns += ["trials that a lie broke"] * bool(len(lies))
-    choices = []
-    for system, (protocol, _, charged) in SYSTEMS.items():
-        priced = prices[prices["system"] == system]
-        lied_to = lies[lies["lie"].str.lower().str.startswith(protocol) & charged]
-        cells: list[Metric] = [words("-")] * 2 * bool(len(prices))
-        if len(priced):
-            latency, rate = priced["median_s"].min(), priced["rate_ops_s"].max()
-            cells = [number(latency, "s", "simulated"), number(rate, "", "simulated")]
-        cells += [share_of("broken")(lied_to)] * bool(len(lies))
-        if len(priced) or len(lied_to):
-            choices.append(Choice(system, tuple(cells)))
-    return Comparison(tuple(columns), tuple(choices), "system")
-
-
-def conclude(result: SweepResult) -> Conclusion:
-    """What one client and many get of each system, and which lies were believed."""
-    df = result.complete("rate_ops_s", "broken", "outage_s")
-    prices, lies = (df[df["part"] == part] for part in PARTS)
-    answers, details, panels = [], [], []
-    if len(prices):
-        for system, rows in prices.groupby("system", sort=False):
-            few = rows.sort_values("clients").iloc[0]
-            details.append(
-                f"{system}, {plural(int(few['clients']), 'client')}: {few['messages']:.0f} server messages per "
-                f"operation, {few['signed']:.0f} signatures made and {few['verified']:.0f} checked."
-            )
-        answers.append(_peaks(prices))
-        panels.append(
-            lines(prices, "rate_ops_s", "median_s", by="system", title="Latency by throughput",
-                  caption="The number of clients grows along each line.", x_label="operations per second",
-                  y_label="median latency [ms]", scale=1e3, log_x=True)
-        )  # fmt: skip
-    if len(lies):
-        lies = lies.assign(protocol=lies["lie"].str.split().str[0], told=lies["lie"].str.split().str[1])
-        counts = [
-            f"{int(rows['broken'].sum())} of {plural(len(rows), 'trial')} of {protocol}"
-            for protocol, rows in lies.groupby("protocol", sort=False)
-        ]
-        answers.insert(0, f"One lying server broke safety in {listed(counts)}.")
-        for lie, rows in lies.groupby("lie", sort=False):
-            found = [name for name in df if name.startswith("by.") and rows[name].any()]
-            details += [f"{lie} broke: {', '.join(name.removeprefix('by.') for name in found)}."] if found else []
-        panels.append(
-            tables(lies, "told", "protocol", {"trials with a violation [%]": lambda of: 100 * of["broken"].mean()},
-                   title="Which lies break safety", x_label=" ", y_label="lie", harm=True)
-        )  # fmt: skip
-        if len(borne := lies.dropna(subset="outage_s")):
-            panels.append(pairs(borne, "lie", {"": "outage_s"}, title="Outages from tolerated lies", scale=1e3,
-                                x_label="outage [ms]"))  # fmt: skip
-    return Conclusion(answer=" ".join(answers), table=_table(prices, lies), details=details, panels=panels)
 
 
 def known(part: str, system: str, clients: int, lie: str) -> bool:
@@ -275,19 +204,48 @@ def known(part: str, system: str, clients: int, lie: str) -> bool:
     return True
 
 
-PARTS = {"price": ("system", "clients"), "lies": ("lie",)}
+def lead(found: Findings) -> str:
+    """How often a lie broke each protocol, and the share of Raft's peak throughput that PBFT reaches."""
+    lies = found.trials(part="lies")
+    raft, pbft = (lies[lies["lie"].str.startswith(protocol)]["broken"] for protocol in ("Raft", "PBFT"))
+    found.require(not raft.empty and not pbft.empty)
+    fast, slow = (max(found.every("rate_ops_s", system=each)) for each in ("Raft, 3 servers", "PBFT, 4 servers"))
+    return (
+        f"One lying server broke safety in {raft.sum():.0f} of {len(raft)} trials of Raft and {pbft.sum():.0f} of "
+        f"{len(pbft)} of PBFT, which reaches {slow.value / fast.value:.0%} of Raft's peak throughput."
+    )
+
+
 sweep = Sweep(
     name="byzantine",
     question="What does it cost to tolerate a lying server, and what does a lie do to Raft?",
-    grid={"part": list(PARTS), "system": list(SYSTEMS), "clients": list(CLIENTS), "lie": list(LIES)},
+    grid={"part": ["price", "lies"], "system": list(SYSTEMS), "clients": list(CLIENTS), "lie": list(LIES)},
     named=("system", "lie"),
-    parts=PARTS,
     where=known,
     enough=lambda part, **rest: 1 if part == "price" else None,  # little is left to chance
     compute=measured,
     seeds=5,
     metric="median_s",
-    conclude=conclude,
+    parts={
+        "price": Part("Without a fault", ["median_s", "rate_ops_s"], ["system", "clients"], {"clients": [1, 64]}),
+        "lies": Part("One server lies for a second", ["broken", "outage_s"], ["lie"]),
+    },
+    titles={
+        "median_s": "median latency",
+        "rate_ops_s": "throughput",
+        "messages": "server messages per operation",
+        "signed": "signatures made per operation",
+        "verified": "signatures checked per operation",
+        "broken": "trials that broke safety",
+        "outage_s": "outage",
+    },
+    shares=["broken"],
+    lead=lead,
+    plots=[
+        {"x": "rate_ops_s", "y": "median_s", "by": "system", "where": {"part": "price"}, "x_scale": "log"},
+        {"kind": "bar", "x": "lie", "y": ["broken", "outage_s"], "where": {"part": "lies"}},
+        {"kind": "bar", "x": "system", "y": ["messages", "signed", "verified"], "where": {"clients": 1}},
+    ],
     axes={
         "part": "What is measured: latency and throughput without faults (price), or what happens while one server "
         "lies (lies).",

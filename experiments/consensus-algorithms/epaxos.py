@@ -9,6 +9,7 @@ commands that it depends on are executed first.
 from __future__ import annotations
 
 from itertools import takewhile
+from statistics import fmean
 from typing import TYPE_CHECKING, Any
 
 import msgspec
@@ -17,18 +18,14 @@ import numpy as np
 from bench.history import OK
 from bench.history.history import WRITE
 from bench.network.presets import EC2_2013, network
-from bench.results.answer import Metric, number, shown
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import Column, compared, statistic
-from bench.sweep.panels import one_world, tables, unfolded
+from bench.results.answer import shown
+from bench.sweep import Findings, Model, Sweep
 from bench.trial import Result, ServiceTimes, Trial
 from bench.units import nanoseconds
 from bench.workload.spec import Workload
 from protocols.consensus.epaxos.quorum import fast_quorum
 
 if TYPE_CHECKING:
-    import pandas as pd
-
     from bench.trial.record import RunRecord
 
 REGIONS = ("VA", "OR", "CA", "EU", "JP")
@@ -77,7 +74,7 @@ def trial(protocol: str, keys: int, sigma: float | None = None) -> Trial:
 
 
 def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
-    """By the client's region when writes were committed and answered; the slow path's share; where Raft's leader is.
+    """When writes were committed and answered, in each region and on average, and where Raft's leader is.
 
     Each replica of EPaxos has one client, with one operation under way. So what the replica marks between the begin and
     the end of an operation is that operation's commit; a client told of it then would know half a round trip later.
@@ -88,7 +85,6 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
         return {"leader": None}  # leadership changed while it was measured
     found: dict[str, float | None] = {"leader": -1.0 if leaderless else float(leaders.pop()[1:]) - 1}
     history = record.history
-    slow = []
     for client, region in enumerate(REGIONS):
         chosen = (history.client == client) & (history.function == WRITE) & (history.outcome == OK)
         chosen &= history.invoked >= result.spec.warmup
@@ -101,71 +97,30 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
             at = np.array([each.at for each in marks])
             first = np.searchsorted(at, invoked)
             found[f"committed_s.{region}"] = float(np.median(at[first] - invoked)) / 1e9 + WITHIN_MS / 2e3
-            slow.append(float(np.mean([marks[place].name == "slow_path" for place in first])))
-    return {**found, "slow": float(np.mean(slow)) if slow else None}
+    for name in ("committed_s", "answered_s"):
+        medians = [each for region in REGIONS if (each := found.get(f"{name}.{region}")) is not None]
+        found[name] = fmean(medians) if len(medians) == len(REGIONS) else None
+    return found
 
 
-def setting(protocol: str, keys: int, leader: float) -> str:
-    """What is compared."""
-    if protocol == "raft":
-        return f"Raft, leader in {REGIONS[int(leader)]}"
-    return f"EPaxos, {meets(keys):.{1 if meets(keys) < 0.01 else 0}%} conflict"
+def without_conflicts_s(protocol: str, keys: int) -> float | None:
+    """The mean over the regions of a commit on the fast path, where hardly any operations conflict."""
+    if protocol != "epaxos" or meets(keys) > 0.01:
+        return None
+    return (fmean(map(by_table_ms, REGIONS)) + WITHIN_MS) / 1e3
 
 
-def _mean_s(rows: pd.DataFrame, metric: str) -> float:
-    """The mean over the clients' regions of the median over trials."""
-    return float(rows.groupby("client", observed=True)[metric].median().mean())
-
-
-def _over_regions(metric: str) -> Column:
-    def cell(rows: pd.DataFrame) -> Metric:
-        return number(_mean_s(rows, metric), "s", "simulated" if rows["runtime"].iloc[0] == "sim" else "measured")
-
-    return cell
-
-
-def _winner(long: pd.DataFrame) -> str:
+def lead(found: Findings) -> str:
     """Up to which share of conflicts EPaxos answers sooner than Raft with its best leader."""
-    times = {name: _mean_s(rows, "answered_s") for name, rows in long.groupby("setting", observed=True)}
-    best = min(times, key=lambda name: times[name])
-    raft = [times[name] for name in long[long["protocol"] == "raft"]["setting"].unique()]
-    keys = sorted(long[long["protocol"] == "epaxos"]["keys"].unique(), reverse=True)
-    if not raft or not keys:
-        return f"Writes are answered soonest, after {shown(times[best], 's')}, by {best}."
-    faster = list(takewhile(lambda each: times[setting("epaxos", each, -1)] < min(raft), keys))
-    rival = f"Raft with the best leader tried ({shown(min(raft), 's')})"
-    if not faster:
-        return f"Even with the fewest conflicts tried, EPaxos answers writes no sooner than {rival}."
+    raft_s = found.trials(protocol="raft").groupby("leader")["answered_s"].median().min()
+    by_conflicts = sorted(found.every("answered_s", protocol="epaxos"), key=lambda each: -each.point["keys"])
+    faster = list(takewhile(lambda each: each.value < raft_s, by_conflicts))
+    found.require(bool(faster))
     return (
-        f"EPaxos answers writes sooner than {rival} with up to {shown(meets(faster[-1]), 'share')} of the operations "
-        f"in conflict{', but not at the next higher share tried' * (len(faster) < len(keys))}."
+        f"EPaxos answers writes sooner than Raft with the best leader tried ({shown(raft_s, 's')}) with up to "
+        f"{shown(meets(faster[-1].point['keys']), 'share')} of the operations in conflict "
+        f"({faster[-1].at('keys')} keys)."
     )
-
-
-def conclude(result: SweepResult) -> Conclusion:
-    """Each setting on average over the regions."""
-    df = one_world(result.complete("leader", "slow")).dropna(subset="leader")
-    if df.empty:
-        return Conclusion(answer="The leader changed in every trial, so there is nothing to compare.")
-    df = df.assign(setting=[setting(*row) for row in zip(df["protocol"], df["keys"], df["leader"], strict=True)])
-    df = df.sort_values(["leader", "cell"], kind="stable")
-    df["setting"] = df["setting"].astype("category").cat.set_categories(df["setting"].unique())
-    long = unfolded(df, ["committed_s", "answered_s"], "client", REGIONS)
-    columns = {
-        "write committed after": _over_regions("committed_s"),
-        "write answered after": _over_regions("answered_s"),
-        "writes on the slow path": statistic("slow", "share", "mean"),
-    }
-    return Conclusion(
-        answer=f"{_winner(long)} Times are averages over five regions with one client each.",
-        table=compared(long, "setting", columns),
-        panels=[
-            tables(long, "setting", "client",
-                   {f"write {what} after [ms]": lambda rows, what=what: 1e3 * rows[f"{what}_s"].median()},
-                   title=f"When a write is {what}", x_label="client's region", y_label=" ")
-            for what in ("answered", "committed")
-        ],
-    )  # fmt: skip
 
 
 sweep = Sweep(
@@ -178,7 +133,17 @@ sweep = Sweep(
     measure=measure,
     seeds=30,
     metric="p50_s",
-    conclude=conclude,
+    show=["committed_s", "answered_s", "fast_path_share"],
+    titles={"committed_s": "write committed after", "answered_s": "write answered after"},
+    expected=[
+        Model("formula", "committed_s", without_conflicts_s, source="the round trips of Moraru et al., SOSP 2013")
+    ],
+    lead=lead,
+    plots=[
+        {"kind": "bar", "x": "region", "y": "p50", "by": ["protocol", "keys"], "where": {"operation": "write"}},
+        {"x": "keys", "y": ["committed_s", "answered_s"], "where": {"protocol": "epaxos"}, "x_scale": "log"},
+    ],
+    stated=["Times are averages over five regions. Raft's row is the median over the regions that happened to lead."],
     axes={
         "protocol": "The protocol: with epaxos each client uses the replica of its own region, and with raft all "
         "clients use the leader.",

@@ -7,25 +7,15 @@ meet the same draws. A trial is therefore one observation, and many are needed.
 from __future__ import annotations
 
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from bench.durations import FromFile
 from bench.errors import UsageError
-from bench.results.answer import Metric, number, words
-from bench.sweep import Conclusion, Panel, Sweep, SweepResult, comparisons
-from bench.sweep.panels import tables
+from bench.sweep import Findings, Sweep
 from bench.sweep.scripts import module_of
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
-from bench.units import plural
-
-if TYPE_CHECKING:
-    import pandas as pd
-    from matplotlib.figure import Figure
 
 ELECTION = module_of(Path(__file__).with_name("tune_election.py"), "study")
-CASE = ["network", "stall_s"]
-LEVEL = 0.05
 
 
 def trial(setting: str, network: str, stall_s: float) -> Trial:
@@ -38,98 +28,26 @@ def trial(setting: str, network: str, stall_s: float) -> Trial:
 
 
 def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
-    """Elections before the crash, and the time from it to the next write."""
-    return {"needless": ELECTION.needless(result), "outage_s": ELECTION.measure(result, record)["back_s"]}
+    """Whether there was an election before the crash, and the time from the crash to the next write."""
+    return {"needless": float(ELECTION.needless(result) > 0), "outage_s": ELECTION.measure(result, record)["back_s"]}
 
 
-def conclude(result: SweepResult) -> Conclusion:
-    """Whether each setting can be told from the first, and the figures of all."""
-    frame = result.complete()
-    if frame.empty or "outage_s" not in frame:
-        return Conclusion(answer="No trial was complete and wrote again after the crash.")
-    frame = frame.assign(hit=frame["needless"] > 0, waited_s=frame["outage_s"].fillna(float("inf")))
-    details, panels = [], []
-    for (network, stall_s), case in frame.groupby(CASE, sort=False):
-        title = f"Stalls of {stall_s:g} s on {network}"
-        settings = list(case.groupby("setting", sort=False))
-        details += [
-            f"{title}, {setting}: needless elections in {_hit(trials)}, a median outage of "
-            f"{trials['waited_s'].median():.2f} s."
-            for setting, trials in settings
-        ]
-        (first, before), *others = settings
-        details += [f"{title}, {setting} against {first}: {compared(trials, before)}." for setting, trials in others]
-        panels.append(outages_of(title, case))
-    share = {"trials with a needless election [%]": lambda trials: 100 * trials["hit"].mean()}
-    title = "Needless elections by the length of the stalls"
-    elections = tables(frame, "setting", "stall_s", share, title=title, harm=True)
-    columns = {"trials with a needless election": comparisons.share_of("needless"), "median outage": _outage}
-    return Conclusion(
-        answer=_answer(frame),
-        table=comparisons.compared(frame, ["setting", *CASE], columns),
-        details=details,
-        panels=[elections, *panels] if frame["hit"].any() else panels,
-    )
+def lead(found: Findings) -> str:
+    """The rival with the fewest needless elections against the first setting, under the longest stalls."""
+    stall_s = max(each.point["stall_s"] for each in found.every("needless"))
+    first, *others = found.every("needless", stall_s=stall_s)
+    found.require(bool(others) and all(each.point["network"] == first.point["network"] for each in others))
+    rival = min(others)
 
+    def change(metric: str, better: str, worse: str) -> str:
+        new, old = (found.of(metric, **each.point) for each in (rival, first))
+        return better if new.beats(old) else worse if old.beats(new) else "not shown to differ"
 
-def _outage(trials: pd.DataFrame) -> Metric:
-    middle = trials["waited_s"].median()
-    return number(middle, "s", "measured") if middle < float("inf") else words("longer than the trial")
-
-
-def _answer(frame: pd.DataFrame) -> str:
-    """The rival with the fewest needless elections against the first setting, where stalls are longest."""
-    network, stall_s = frame.loc[frame["stall_s"].idxmax(), CASE]
-    case = frame[(frame["network"] == network) & (frame["stall_s"] == stall_s)]
-    (first, before), *others = case.groupby("setting", sort=False)
-    assumed = f"This holds for stalls of {stall_s:g} s on the network {network}."
-    if not others:
-        return f"With {first}, etcd held a needless election in {_hit(before)}. {assumed}"
-    setting, trials = min(others, key=lambda each: each[1]["hit"].mean())
-    (elections, _), (outages, _) = _tested(trials, before)
-    between = "" if elections == outages else f" {elections},"
-    return f"With {setting} instead of {first}, needless elections{between} and outages {outages}. {assumed}"
-
-
-def _hit(trials: pd.DataFrame) -> str:
-    return f"{trials['hit'].sum()} of {plural(len(trials), 'trial')}"
-
-
-def _tested(new: pd.DataFrame, old: pd.DataFrame) -> tuple[tuple[str, float], tuple[str, float]]:
-    """How the needless elections and the outages of one setting differ from another's, each with its p-value."""
-    from scipy.stats import fisher_exact, mannwhitneyu
-
-    elections = fisher_exact([[each["hit"].sum(), (~each["hit"]).sum()] for each in (new, old)]).pvalue
-    outages = mannwhitneyu(new["waited_s"], old["waited_s"]).pvalue
-    often = "are rarer" if new["hit"].mean() < old["hit"].mean() else "are more frequent"
-    long = "are shorter" if new["waited_s"].median() < old["waited_s"].median() else "are longer"
-    alike = "do not differ significantly"
-    return (often if elections < LEVEL else alike, elections), (long if outages < LEVEL else alike, outages)
-
-
-def compared(new: pd.DataFrame, old: pd.DataFrame) -> str:
-    """The trials of one setting against those of another, in words."""
-    (often, elections), (long, outages) = _tested(new, old)
     return (
-        f"needless elections {often} ({_hit(new)} against {_hit(old)}; Fisher's p = {elections:.2g}), and outages "
-        f"{long} (Mann-Whitney's p = {outages:.2g})"
+        f"With {rival.at('setting')} instead of {first.at('setting')} and stalls of {first.at('stall_s')}, needless "
+        f"elections are {change('needless', 'rarer', 'more frequent')}, and outages are "
+        f"{change('outage_s', 'shorter', 'longer')}."
     )
-
-
-def outages_of(title: str, case: pd.DataFrame) -> Panel:
-    """The distribution of outages, a line a setting."""
-
-    def draw() -> Figure:
-        from bench.report import plots
-
-        lines = []
-        for setting, trials in case.groupby("setting", sort=False):
-            ended = sorted(trials["outage_s"].dropna())
-            label = "election timeout " + str(setting).replace("/", ", heartbeat ")
-            lines.append((label, ended, [100 * (rank + 1) / len(trials) for rank in range(len(ended))]))
-        return plots.curves(lines, x_label="time since the crash [s]", y_label="trials that write again [%]")
-
-    return Panel(title=title, caption="The outage after the leader's crash; a point is a trial.", draw=draw)
 
 
 sweep = Sweep(
@@ -147,7 +65,12 @@ sweep = Sweep(
     seeds=0,
     live=40,
     metric="outage_s",
-    conclude=conclude,
+    show=["needless", "outage_s"],
+    titles={"needless": "trials with a needless election", "outage_s": "outage after the crash"},
+    shares=["needless"],
+    conditions=["network", "stall_s"],
+    lead=lead,
+    plots=[{"kind": "cdf", "y": "outage_s", "by": "setting"}, {"kind": "bar", "x": "setting", "y": "needless"}],
     axes={
         "setting": "etcd's election timeout and heartbeat interval, written as TIMEOUT/HEARTBEAT. Put your present "
         "setting first, as the others are compared with it.",
@@ -159,6 +82,7 @@ sweep = Sweep(
     biases=(
         "All members share this machine: whatever else holds them up adds to the stalls.",
         "A trial is void if a stall finds no leader, so void trials may hide needless elections.",
+        "A trial in which etcd never wrote again after the crash has no outage, and is left out of that median.",
     ),
 )
 

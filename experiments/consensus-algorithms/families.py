@@ -14,17 +14,12 @@ import numpy as np
 from bench.faults.spec import Crash
 from bench.history import OK
 from bench.network import Constant, Network
-from bench.results.answer import Choice, Comparison, number, shown
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.findings import contenders
-from bench.sweep.panels import pairs
+from bench.sweep import Findings, Part, Sweep
 from bench.trial import Result, ServiceTimes, Trial
 from bench.trial.presets import closed_loop, open_loop
-from bench.units import listed, nanoseconds
+from bench.units import nanoseconds
 
 if TYPE_CHECKING:
-    import pandas as pd
-
     from bench.trial.record import RunRecord
 
 DELAY = 1_000_000
@@ -107,68 +102,14 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     return {"clients_s": sum(medians) / len(medians) / 1e9 if medians else None}
 
 
-COLUMNS = {
-    "one-way delays per write": ("one client", "p50_s", 1e9 / DELAY, ""),
-    "server messages per write": ("one client", "messages_per_operation", 1.0, ""),
-    "writes per second": ("64 clients", "throughput_ops_s", 1.0, ""),
-    "latency in five regions": ("five regions", "clients_s", 1.0, "s"),
-    "outage after a crash": ("leader killed", "unavailable_s", 1.0, "s"),
-}
-"""Heading -> the setting, the metric, its scale and its unit."""
-
-
-def _answer(df: pd.DataFrame, medians: dict[str, pd.Series[float]]) -> str:
-    """The range of each cost with the protocols at its ends, and what a crash does."""
-
-    def at(name: str, how: str) -> str:
-        (setting, column, _, unit), value = COLUMNS[name], medians[name].agg(how)
-        if setting == "one client":  # these are counts, which need no test
-            alike = listed(list(medians[name].index[abs(medians[name] - value) <= 0.01 * value]))
-        else:
-            alike = contenders(df[df["setting"] == setting], "family", column, highest=how == "max").text()
-        return f"{shown(value, unit)} ({alike})"
-
-    def span(name: str) -> str:
-        return " to ".join(dict.fromkeys(at(name, how) for how in ("min", "max")))
-
-    clauses = {
-        "writes per second": "throughput in one data centre is {} writes per second",
-        "latency in five regions": "a write across five regions takes {}",
-    }
-    if not clauses.keys() & medians.keys():
-        clauses = {"one-way delays per write": "a write takes {} one-way delays"}
-    costs = ", and ".join(text.format(span(name)) for name, text in clauses.items() if name in medians)
-    told = [f"{costs[:1].upper()}{costs[1:]}."] * bool(costs)
-    if (outages := medians.get("outage after a crash")) is not None:
-        stopped, spared = outages[outages > 0], listed(list(outages.index[outages == 0]))
-        ends = " to ".join(dict.fromkeys(shown(stopped.agg(how), "s") for how in ("min", "max")))
-        but = f", except with {spared}" * bool(spared)
-        told.append(f"A crash stops writes for {ends}{but}." if len(stopped) else "A crash does not stop writes.")
-    return " ".join(told) or "No trial was complete."
-
-
-def conclude(result: SweepResult) -> Conclusion:
-    """Medians by protocol."""
-    df = result.complete("clients_s")
-    medians, panels = {}, []
-    for name, (setting, column, scale, unit) in COLUMNS.items():
-        rows = df[df["setting"] == setting].dropna(subset=column)
-        if rows.empty:
-            continue
-        medians[name] = rows.groupby("family", sort=False)[column].median() * scale
-        label, scale = (f"{name} [ms]", 1e3) if unit else (name, scale)
-        title = f"{name.capitalize()} ({setting})"
-        panels.append(pairs(rows, "family", {"": column}, title=title, x_label=label, scale=scale))
-    choices = [
-        Choice(
-            family, tuple(number(of.get(family, np.nan), COLUMNS[name][3], "simulated") for name, of in medians.items())
-        )
-        for family in df["family"].unique()
-    ]
-    return Conclusion(
-        answer=_answer(df, medians),
-        table=Comparison(tuple(medians), tuple(choices), "protocol"),
-        panels=panels[3:] + panels[:3],  # the protocols differ most in the last two
+def lead(found: Findings) -> str:
+    """The range of the throughput, and that of the latency across regions with the protocols at its ends."""
+    rates, times = found.every("throughput", setting="64 clients"), found.every("clients_s", setting="five regions")
+    found.require(len(times) > 1)
+    return (
+        f"Throughput in one data centre is {min(rates)} ({min(rates).at('family')}) to {max(rates)}, and a write "
+        f"across five regions takes {min(times)} ({min(times).at('family')}) to {max(times)} "
+        f"({max(times).at('family')})."
     )
 
 
@@ -182,7 +123,22 @@ sweep = Sweep(
     measure=measure,
     seeds=30,
     metric="p50_s",
-    conclude=conclude,
+    parts={
+        "speed": Part("64 clients in one data centre", ["throughput_ops_s", "p50_s"], where={"setting": "64 clients"}),
+        "distance": Part("One client in each of five regions", ["clients_s"], where={"setting": "five regions"}),
+        "crash": Part("The leader is killed", ["unavailable_s"], where={"setting": "leader killed"}),
+        "delays": Part(
+            "One client, and 1 ms per message", ["p50_s", "messages_per_operation"], where={"setting": "one client"}
+        ),
+    },
+    titles={"clients_s": "write latency"},
+    lead=lead,
+    plots=[
+        {"kind": "bar", "x": "family", "y": "clients_s", "where": {"setting": "five regions"}},
+        {"kind": "bar", "x": "family", "y": "unavailable_s", "where": {"setting": "leader killed"}},
+        {"kind": "bar", "x": "family", "y": "throughput", "where": {"setting": "64 clients"}},
+        {"kind": "bar", "x": "family", "y": ["p50", "messages_per_operation"], "where": {"setting": "one client"}},
+    ],
     axes={
         "family": "The protocol, with as many servers as it needs to survive the loss of one.",
         "setting": "The load: one client (counts delays and messages), 64 clients in one data centre (throughput), "

@@ -8,7 +8,6 @@ are slow or down.
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from functools import cache
 from typing import TYPE_CHECKING
 
@@ -18,25 +17,21 @@ from bench.faults.spec import AnyFault, Crash, SlowLink
 from bench.history import OK
 from bench.network.latency import Constant
 from bench.network.presets import network
-from bench.results.answer import Comparison, Source, number, shown
 from bench.run import run_trial
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import Column, compared, statistic
-from bench.sweep.panels import one_world, tables
+from bench.sweep import Findings, Part, Sweep
 from bench.theory.quorums import quorum_round_trip
 from bench.trial import Result, ServiceTimes, Trial
-from bench.units import nanoseconds, plural
+from bench.units import nanoseconds
 from bench.workload.spec import Workload
 
 if TYPE_CHECKING:
-    import pandas as pd
-
     from bench.trial.record import RunRecord
 
 SERVERS = 5
 REGIONS = ("VA", "OR", "CA", "EU", "JP")
 SETTINGS = ("continents", "followers slow", "followers down", "leader down")
 SLOW_MS = 20
+QUORUM = "replication quorum, of 5 servers"
 DOWN_S = 2.0
 DIES = nanoseconds(4)
 """When the leader dies, between continents."""
@@ -104,9 +99,16 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     history = record.history
     chosen = (history.client == place) & (history.outcome == OK) & (history.completed < DIES)
     times = (history.completed - history.invoked)[chosen]
-    return {"leader": float(place), "beside_s": float(np.median(times)) / 1e9}
+    phase2 = result.spec.params["phase2_quorum"]
+    return {
+        "leader": float(place),
+        "beside_s": float(np.median(times)) / 1e9,
+        "predicted_s": predicted_ms(REGIONS[place], phase2) / 1e3,
+        "survives": _survives(phase2),
+    }
 
 
+@cache
 def predicted_ms(region: str, phase2: int) -> float:
     """What the quorum's last round trip takes, and the client's own within the region."""
     trips = quorum_round_trip(network("ec2-2013"), SERVERS, phase2, REGIONS.index(region), 20_000)
@@ -118,85 +120,16 @@ def _survives(phase2: int) -> int:
     return SERVERS - max(phase2, SERVERS + 1 - phase2)
 
 
-def _answer(beside_s: dict[int, float], smallest: int) -> str:
-    """The quorum nearest to a majority against the majority, in latency and in failures that it survives."""
-    majority = SERVERS // 2 + 1
-    phase2 = min(beside_s, key=lambda each: (each == majority, abs(each - majority), each), default=smallest)
-    name = f"With a replication quorum of {phase2}"
-    price = f"the cluster survives the loss of any {plural(_survives(phase2), 'server')}"
-    price += f", instead of {_survives(majority)}" * (phase2 != majority)
-    if not _survives(phase2):
-        price = "the cluster stops until a failed leader is back"
-    if not beside_s:
-        return f"{name}, {price}. Latency between continents was not measured."
-    rival = f", against {shown(beside_s[majority], 's')} with a majority" if {majority} < set(beside_s) else ""
-    return f"{name}, a client beside the leader waits {shown(beside_s[phase2], 's')}{rival}. {price.capitalize()}."
-
-
-def _table(df: pd.DataFrame, beside_s: dict[int, float]) -> Comparison:
-    """Latency and elections between continents, or else the outages; and the failures that each quorum survives."""
-
-    def of_quorum(value: Callable[[int], float], unit: str, source: Source) -> Column:
-        return lambda rows: number(value(int(rows["phase2"].iloc[0])), unit, source)
-
-    columns = {"longest outage": statistic("unavailable_s", "s", "max")}
-    if beside_s:
-        source: Source = "simulated" if df["runtime"].iloc[0] == "sim" else "measured"
-        columns = {
-            "latency beside the leader": of_quorum(lambda phase2: beside_s.get(phase2, np.nan), "s", source),
-            "election takes": lambda rows: statistic("elect_s", "s")(rows.dropna(subset="leader")),
-        }
-    columns["followers that may be down"] = of_quorum(lambda phase2: SERVERS - phase2, "", "computed")
-    columns["any servers that may be down"] = of_quorum(_survives, "", "computed")
-    return compared(df, "phase2", columns, heading="replication quorum")
-
-
-def same_regions(far: pd.DataFrame) -> pd.DataFrame:
-    """The trials of the regions that led with every quorum, if any did: the region matters as much as the quorum."""
-    everywhere = far.groupby("region")["phase2"].transform("nunique") == far["phase2"].nunique()
-    return far[everywhere] if everywhere.any() else far
-
-
-def conclude(result: SweepResult) -> Conclusion:
-    """What each size of the phase 2 quorum brings beside the leader, and which failures it tolerates."""
-    df = one_world(result.complete("leader", "beside_s", "elect_s"))
-    df["unavailable_s"] = df["unavailable_s"].fillna(0.0)
-    beside_s, details, panels = {}, [], []
-    far = df.dropna(subset="leader")
-    far = same_regions(far.assign(region=[REGIONS[int(place)] for place in far["leader"]]))
-    for phase2, rows in far.groupby("phase2"):
-        medians = rows.groupby("region")["beside_s"].median() * 1e3
-        beside_s[int(phase2)] = medians.mean() / 1e3
-        told = ", ".join(f"{region} {ms:.1f} ({predicted_ms(region, phase2):.1f})" for region, ms in medians.items())
-        elected = rows["elect_s"].dropna() * 1e3
-        details.append(
-            f"Q2 = {phase2}, Q1 = {SERVERS + 1 - phase2}: an operation beside the leader takes {told} ms (the "
-            f"model in brackets); {f'an election {elected.median():.0f} ms' if len(elected) else 'nobody was elected'}."
-        )
-    axis = "replication quorum, of 5 servers"
-    if len(far):
-        far["region"] = far["region"].astype("category").cat.set_categories(REGIONS)
-        beside = {"latency for a client beside the leader [ms]": lambda rows: 1e3 * rows["beside_s"].median()}
-        panels.append(tables(far, "region", "phase2", beside, title="What a smaller quorum saves between continents",
-                             x_label=axis, y_label="leader's region"))  # fmt: skip
-    near = df[df["setting"] != "continents"]
-    if len(near):
-
-        def of(setting: str, column: str, scale: float) -> object:
-            return lambda rows: scale * rows[rows["setting"] == setting][column].median()
-
-        values = {
-            f"latency while followers answer {SLOW_MS} ms late [ms]": of("followers slow", "p50_s", 1e3),
-            f"outage, followers down for {DOWN_S:g} s [s]": of("followers down", "unavailable_s", 1),
-            f"outage, leader and others down for {DOWN_S:g} s [s]": of("leader down", "unavailable_s", 1),
-        }
-        panels.append(tables(near, "affected", "phase2", values, title="Slow and failed servers", x_label=axis,
-                             y_label="servers affected"))  # fmt: skip
-    return Conclusion(
-        answer=_answer(beside_s, int(df["phase2"].min())),
-        table=_table(df, beside_s),
-        details=details,
-        panels=panels,
+def lead(found: Findings) -> str:
+    """A quorum of two against a majority. The leader's region matters as much, so both need the same ones."""
+    trials = found.trials(setting="continents", phase2=[2, 3])
+    found.require(trials["phase2"].nunique() == 2 and "beside_s" in trials)
+    by_region = trials.pivot_table("beside_s", "leader", "phase2", "median").reindex(columns=[2, 3]).dropna()
+    found.require(not by_region.empty)
+    small_s, majority_s = by_region.mean()
+    return (
+        f"With the leader in the same region, a replication quorum of 2 saves {1 - small_s / majority_s:.0%} of a "
+        f"majority's latency, but the cluster survives the loss of any {_survives(2)} server instead of {_survives(3)}."
     )
 
 
@@ -210,7 +143,42 @@ sweep = Sweep(
     trial=trial,
     measure=measure,
     seeds=30,
-    conclude=conclude,
+    parts={
+        "continents": Part(
+            "Five servers on three continents",
+            ["beside_s", "predicted_s", "elect_s", "survives"],
+            where={"setting": "continents"},
+        ),
+        "failures": Part(
+            f"Two servers are down for {DOWN_S:g} s",
+            ["unavailable_s"],
+            where={"setting": ["followers down", "leader down"], "affected": 2},
+        ),
+    },
+    titles={
+        "beside_s": "latency beside the leader",
+        "predicted_s": "by the formula",
+        "elect_s": "an election takes",
+        "survives": "any servers that may be down",
+    },
+    maximised=["survives"],
+    conditions=["setting", "affected"],
+    lead=lead,
+    plots=[
+        {"x": "phase2", "y": ["beside_s", "elect_s"], "where": {"setting": "continents"}, "x_label": QUORUM},
+        {"kind": "heat", "x": "phase2", "by": "affected", "y": "p50", "where": {"setting": "followers slow"}},
+        {
+            "kind": "heat",
+            "x": "phase2",
+            "by": "affected",
+            "y": "unavailable_s",
+            "where": {"setting": ["followers down", "leader down"]},
+        },
+    ],
+    biases=(
+        "The leader is wherever the first election puts it, and the table has the median over those trials. The first "
+        "sentence compares only the regions that led with both quorums.",
+    ),
     axes={
         "setting": "What happens: the servers are in five regions and the leader dies (continents), or on a local "
         "network some followers answer 20 ms late (followers slow) or are down for 2 s without the leader (followers "
@@ -220,10 +188,6 @@ sweep = Sweep(
         "affected": "Number of servers that are slow or down. The setting continents takes 0, and the others at "
         "least 1.",
     },
-    biases=(
-        "The leader is wherever the first election puts it. Latency is the mean over the regions that led with every "
-        "quorum.",
-    ),
 )
 
 if __name__ == "__main__":

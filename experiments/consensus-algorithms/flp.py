@@ -16,14 +16,11 @@ import msgspec
 
 from bench.errors import UsageError
 from bench.network.presets import network
-from bench.results.answer import shown
 from bench.runtime.sim.link import Link
 from bench.runtime.sim.machine import DELIVER
 from bench.runtime.sim.run import Simulation
 from bench.runtime.sim.world import World
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.panels import by_axis, unfolded
+from bench.sweep import Findings, Sweep
 from bench.trial import Trial
 from bench.trial.mutation import load_family
 from bench.trial.params import build_configs
@@ -151,52 +148,22 @@ def measured(pre_vote: bool, wish_s: float, seed: int) -> dict[str, float | None
     }
 
 
-def conclude(result: SweepResult) -> Conclusion:
-    """Whether the adaptive scheduler ever lost before its time, and how soon the oblivious one does."""
-    df = result.complete("adaptive_s", "oblivious_s")
-    df = df.assign(setting=[f"{wish:g} s{', PreVote' * pre}" for wish, pre in zip(df.wish_s, df.pre_vote, strict=True)])
-    kept = int((df["adaptive_s"] >= df["wish_s"]).sum())
-    lost = int(df["undelivered"].sum())
-    details = []
-    for setting, rows in df.groupby("setting", sort=False):
-        others = rows["oblivious_s"]
-        never = f", {others.isna().sum()} without one after {HORIZON_S:g} s" if others.isna().any() else ""
-        details.append(
-            f"Target {setting}: the adaptive scheduler allowed no leader before {rows['adaptive_s'].min():.2f} s, and "
-            f"delayed no vote by more than {rows['held_s'].max():.2f} s. With the same delays applied at random, a "
-            f"leader was elected after {others.median():.2f} s (median; {others.max():.2f} s at most{never})."
-        )
-    schedulers = {"adaptive_s": "targeted delays", "oblivious_s": "random delays"}
-    named = df.rename(columns={column: f"leader_s.{name}" for column, name in schedulers.items()})
-    both = unfolded(named, ["leader_s"], "scheduler", list(schedulers.values()))
-    middle = df["oblivious_s"].fillna(float("inf")).median()
-    blind = f"after {shown(middle, 's')} (median)" if middle < float("inf") else "in at most half of the trials"
-    columns = {
-        "shortest election, targeted delays": statistic("adaptive_s", "s", "min"),
-        "longest delay of a vote": statistic("held_s", "s", "max"),
-        "median election, random delays": statistic("oblivious_s", "s"),
-        "longest election, random delays": statistic("oblivious_s", "s", "max"),
-    }
-    return Conclusion(
-        answer=f"A scheduler that reads messages prevented a leader for as long as it tried in {kept} of "
-        f"{plural(len(df), 'trial')}, and lost {plural(lost, 'message') if lost else 'no message'}. With the same "
-        f"delays applied at random, a leader was elected {blind}.",
-        table=compared(df, "setting", columns, heading="scheduler tries for"),
-        details=details,
-        panels=[
-            by_axis(
-                both, "setting", "leader_s", by="scheduler", title="Time to the first leader",
-                x_label="how long the scheduler tries to prevent a leader", y_label="time to the first leader [s]",
-            )
-        ],
-    )  # fmt: skip
-
-
 def known(pre_vote: bool, wish_s: float) -> bool:
     """Always true; an invalid value is refused before any trial runs."""
     if wish_s < 0:
         raise UsageError(f"wish {wish_s:g} is out of range: seconds, at least 0")
     return True
+
+
+def lead(found: Findings) -> str:
+    """Whether the adaptive scheduler ever lost before its time, and how soon the oblivious one does."""
+    trials = found.trials()
+    kept, lost = int((trials["adaptive_s"] >= trials["wish_s"]).sum()), int(trials["undelivered"].sum())
+    return (
+        f"A scheduler that reads messages prevented a leader for as long as it tried in {kept} of "
+        f"{plural(len(trials), 'trial')} and lost {plural(lost, 'message') if lost else 'no message'}, but the same "
+        f"delays at random let one emerge within {max(found.every('oblivious_s'))} (median)."
+    )
 
 
 sweep = Sweep(
@@ -207,7 +174,16 @@ sweep = Sweep(
     compute=measured,
     seeds=200,
     metric="held_s",
-    conclude=conclude,
+    show=["adaptive_s", "held_s", "oblivious_s"],
+    titles={
+        "adaptive_s": "first leader, targeted delays",
+        "held_s": "longest delay of a vote",
+        "oblivious_s": "first leader, random delays",
+        "undelivered": "messages never delivered",
+    },
+    lead=lead,
+    plots=[{"kind": "bar", "x": "wish_s", "y": ["adaptive_s", "oblivious_s"], "by": "pre_vote"}],
+    biases=(f"A trial without a leader after {HORIZON_S:g} s of random delays is left out of that median.",),
     axes={
         "pre_vote": "Whether a server first asks if it could win an election before it starts one (Raft's PreVote).",
         "wish_s": "How long the adaptive scheduler tries to prevent a leader, by delaying each granted vote until "

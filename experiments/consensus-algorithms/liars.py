@@ -6,23 +6,16 @@ For f faulty servers, PBFT promises both with 3f + 1 servers. Raft tolerates onl
 
 from __future__ import annotations
 
-import itertools
 from typing import TYPE_CHECKING
 
 from bench.faults.spec import AnyFault, Byzantine, Crash
 from bench.network import Lognormal, Network
-from bench.results.answer import Choice, Comparison, number, words
-from bench.sweep import Conclusion, Panel, Sweep, SweepResult
-from bench.sweep.comparisons import share_of
-from bench.sweep.panels import one_world
+from bench.sweep import Findings, Sweep
 from bench.trial import Result, Trial
-from bench.units import listed, nanoseconds, plural
+from bench.units import nanoseconds
 from bench.workload.spec import Workload
 
 if TYPE_CHECKING:
-    import pandas as pd
-    from matplotlib.figure import Figure
-
     from bench.trial.record import RunRecord
 
 CASES = {
@@ -72,96 +65,16 @@ def kept(case: str, faulty: int, servers: int) -> bool:
     return servers >= (3 if "PBFT" in case else 2) * faulty + 1
 
 
-def conclude(result: SweepResult) -> Conclusion:
-    """Where promises ended, beside where they had to hold."""
-    df = result.frame()
-    df = one_world(df) if len(df) else df
-    if df.empty:
-        return Conclusion(answer="No trial was complete.")
-    details, against, beyond = [], 0, 0
-    for (case, faulty, servers), rows in df.groupby(["case", "faulty", "servers"], sort=False):
-        failed = int(rows["failed"].sum())
-        promised = kept(str(case), int(faulty), int(servers))
-        against += failed if promised else 0
-        beyond += 0 if promised else int(rows["broken"].sum())
-        if failed:
-            details.append(
-                f"{case}, {faulty} of {servers} faulty: safety violated in {int(rows['broken'].sum())} of "
-                f"{plural(len(rows), 'trial')}, service stopped in {int(rows['stopped'].sum())}."
-            )
-    pbft = df[df["case"].str.endswith("PBFT")]
-    fewest = {faulty: _fewest(rows) for faulty, rows in pbft.groupby("faulty")}
-    sizes = [f"{servers} servers for {faulty} faulty" for faulty, servers in fewest.items() if servers]
-    never = [str(faulty) for faulty, servers in fewest.items() if not servers]
-    told = [f"stayed safe and available with {listed(sizes)}"] * bool(sizes)
-    told += [f"failed at every size tried with {listed(never)} faulty"] * bool(never)
-    promise = f"{plural(against, 'trial') if against else 'No trial'} with enough servers failed"
-    if beyond:
-        promise += f", and {plural(beyond, 'trial')} with too few violated a safety property"
-    answer = f"PBFT {', but '.join(told)}. " * bool(told) + f"{promise}."
-    return Conclusion(answer=answer, table=_table(df), details=details, panels=[panel(df)])
-
-
-def _fewest(rows: pd.DataFrame) -> int | None:
-    """The smallest number of servers with which no trial failed."""
-    failed = rows.groupby("servers")["failed"].sum()
-    return min(failed.index[failed == 0], default=None)
-
-
-def _table(df: pd.DataFrame) -> Comparison:
-    """Failures on both sides of the number of servers that each protocol asks for."""
-    choices = []
-    for (case, faulty), rows in df.groupby(["case", "faulty"], sort=False):
-        needed = next(servers for servers in itertools.count(1) if kept(str(case), int(faulty), servers))
-        fewest, enough = _fewest(rows), rows["servers"] >= needed
-        cells = (
-            number(needed, "", "computed"),
-            words(str(fewest or "none")),
-            share_of("failed")(rows[enough]),
-            share_of("failed")(rows[~enough]),
-        )
-        choices.append(Choice(f"{case}, {faulty} faulty", cells))
-    columns = ("servers needed", "fewest servers without a failure", "failed trials, enough servers",
-               "failed trials, too few servers")  # fmt: skip
-    return Comparison(columns, tuple(choices), "case")
-
-
-def panel(df: pd.DataFrame) -> Panel:
-    """A table a case: in how many trials it went wrong."""
-
-    def draw() -> Figure:
-        from bench.report.plots import heat
-
-        sizes, counts = sorted(df["servers"].unique()), sorted(df["faulty"].unique())
-        cases = [case for case in CASES if case in set(df["case"])]
-
-        def table(case: str) -> list[list[float]]:
-            here = df[df["case"] == case]
-            return [
-                [
-                    100 * float(here[(here["faulty"] == faulty) & (here["servers"] == size)]["failed"].mean())
-                    for size in sizes
-                ]
-                for faulty in counts
-            ]
-
-        what = {"lying": "lying servers: trials with a violation", "silent": "silent servers: trials without service"}
-        figure = heat(
-            [(f"{case.split()[1]}, {what[case.split()[0]]} [%]", table(case)) for case in cases],
-            x_label="servers in the cluster",
-            y_label="faulty servers",
-            columns=[str(size) for size in sizes],
-            rows_named=[str(count) for count in counts],
-            one_scale=True,
-            harm=True,
-        )
-        figure.set_figheight(1.5 * len(cases) + 0.3)
-        return figure
-
-    return Panel(
-        title="Failed trials by the number of servers, and of those that lie or are silent",
-        caption="For f faulty servers, PBFT needs 3f + 1 and Raft 2f + 1.",
-        draw=draw,
+def lead(found: Findings) -> str:
+    """The failures on both sides of the number of servers that each protocol asks for."""
+    trials = found.trials()
+    enough = trials.apply(lambda row: kept(row["case"], row["faulty"], row["servers"]), axis=1)
+    within, beyond = trials[enough], trials[~enough]
+    found.require(not within.empty and not beyond.empty)
+    return (
+        f"With 3f + 1 servers for PBFT and 2f + 1 for Raft, {within['failed'].sum():.0f} of {len(within)} trials "
+        f"failed; with fewer, {beyond['broken'].sum():.0f} of {len(beyond)} broke safety and "
+        f"{beyond['stopped'].sum():.0f} stopped serving."
     )
 
 
@@ -173,7 +86,20 @@ sweep = Sweep(
     measure=measure,
     seeds=20,
     metric="failed",
-    conclude=conclude,
+    show=["failed"],
+    titles={"failed": "failed trials", "broken": "trials that broke safety", "stopped": "trials without service"},
+    shares=["failed", "broken", "stopped"],
+    conditions=["servers"],
+    lead=lead,
+    plots=[
+        {
+            "kind": "heat",
+            "x": "servers",
+            "by": "faulty",
+            "y": "failed",
+            "caption": "For f faulty servers, PBFT needs 3f + 1 and Raft 2f + 1.",
+        }
+    ],
     axes={
         "case": "The protocol, and what its faulty servers do: lying ones contradict themselves and then forge "
         "results, and silent ones crash for good.",

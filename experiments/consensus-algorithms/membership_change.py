@@ -10,17 +10,12 @@ from typing import TYPE_CHECKING, Any
 
 from bench.faults.spec import AnyFault, Crash, DrainRestart, Membership, Partition
 from bench.network.presets import network
-from bench.results.answer import shown
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.panels import one_world, pairs
+from bench.sweep import Findings, Sweep
 from bench.trial import Result, Trial
-from bench.units import nanoseconds, plural
+from bench.units import nanoseconds
 from bench.workload.spec import Workload
 
 if TYPE_CHECKING:
-    import pandas as pd
-
     from bench.trial.record import RunRecord
 
 AT, LOAD = nanoseconds(3), nanoseconds(6)
@@ -84,52 +79,13 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     }
 
 
-def _answer(outages: pd.Series[float]) -> str:
-    """What planned changes cost, and the scenario to avoid; from the median outage of each."""
-    planned = outages[[not name.startswith(("removed unaware", "leader killed")) for name in outages.index]]
-    others = outages.drop(planned.index)
-    said = []
-    if len(planned):
-        cost = f"at most {shown(planned.max(), 's')}" if planned.max() > 0 else "no measurable time"
-        said.append(f"Planned changes interrupt service for {cost} (medians).")
-    if len(others):
-        worst = others.idxmax()
-        remedies = {"leader killed": ", so hand over before a planned stop", "removed unaware": ", so turn PreVote on"}
-        subjects = {"leader killed": "Killing the leader", "removed unaware": "A server that is unaware of its removal"}
-        subject, outage = subjects.get(str(worst), f'The scenario "{worst}"'), shown(others.max(), "s")
-        said.append(f"{subject} interrupts service for {outage}{remedies.get(worst, '')}.")
-    return " ".join(said)
-
-
-def conclude(result: SweepResult) -> Conclusion:
-    """How long clients waited, by what happened."""
-    df = one_world(result.complete("change_s"))
-    # Where the one that is removed unaware is the leader itself, it knows.
-    df = df[~(df["scenario"].str.startswith("removed unaware") & (df["led"] == 3))]
-    if df.empty:
-        return Conclusion(answer="The server to remove was the leader in every trial, so there is nothing to compare.")
-    whom = df["led"].map(lambda led: "remove the leader" if led == 1 else "remove a follower")
-    df = df.assign(scenario=df["scenario"].mask(df["scenario"] == "remove a server", whom))
-    outages = df.groupby("scenario", sort=False)["unavailable_s"].median()
-    details = []
-    for name, rows in df.groupby("scenario", sort=False):
-        steps = f", in which the change took {rows['steps'].median():g} steps" * bool(rows["change_s"].notna().any())
-        details.append(f"{name}: {plural(len(rows), 'trial')}{steps.replace(' 1 steps', ' 1 step')}.")
-    columns = {
-        "change takes": statistic("change_s", "s"),
-        "median outage": statistic("unavailable_s", "s"),
-        "longest outage": statistic("unavailable_s", "s", "max"),
-        "elections per trial": statistic("elections", how="mean"),
-    }
-    panel = pairs(
-        df, "scenario", {"outage for clients": "unavailable_s", "the change itself": "change_s"},
-        title="Outages, and the time a change takes", x_label="duration [ms]", scale=1e3,
-    )  # fmt: skip
-    return Conclusion(
-        answer=_answer(outages),
-        table=compared(df, "scenario", columns),
-        details=details,
-        panels=[panel],
+def lead(found: Findings) -> str:
+    """The longest outage of a planned change, against those that can be avoided."""
+    planned = [name for name in SCENARIOS if not name.startswith(("removed unaware", "leader killed"))]
+    killed, unaware = (found.of("unavailable_s", scenario=each) for each in ("leader killed", "removed unaware"))
+    return (
+        f"The worst planned change interrupts service for {max(found.every('unavailable_s', scenario=planned))}, "
+        f"killing the leader for {killed}, and a server that is unaware of its removal for {unaware} without PreVote."
     )
 
 
@@ -140,7 +96,14 @@ sweep = Sweep(
     trial=trial,
     measure=measure,
     seeds=20,
-    conclude=conclude,
+    show=["unavailable_s", "change_s", "elections"],
+    titles={"change_s": "change takes", "steps": "steps of the change", "led": "number of the leader before"},
+    lead=lead,
+    plots=[{"kind": "bar", "x": "scenario", "y": ["unavailable_s", "change_s"]}],
+    biases=(
+        "The leader is whichever server won the first election, so some trials remove the leader itself. A leader "
+        "always learns of its removal, and then disturbs nobody.",
+    ),
     axes={
         "scenario": "What happens after 3 s of load: servers are added, removed or replaced (one at a time, or "
         "jointly by joint consensus), or the leader is killed or hands over before it stops. A server that is removed "

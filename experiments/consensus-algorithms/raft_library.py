@@ -14,12 +14,9 @@ import numpy as np
 
 import bench
 from bench.history import OK
-from bench.results.answer import shown
 from bench.spec.common_load import SAME_CLIENTS as ALIKE
 from bench.spec.common_load import with_same_load
-from bench.sweep import Conclusion, Sweep, SweepResult, side_by_side
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.side_by_side import Plotted
+from bench.sweep import Findings, Sweep
 from bench.systems.registry import description_of
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
@@ -59,27 +56,12 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     }
 
 
-def conclude(result: SweepResult) -> Conclusion:
+def lead(found: Findings) -> str:
     """The outage of each system at the timeout nearest to etcd's default."""
-    frame = result.complete("outage_s")
-    if frame.empty:
-        return Conclusion(answer="No trial was complete.")
-    frame = frame.assign(world=frame["system"].map(TITLES)).sort_values("cell", kind="stable")
-    seconds = min(frame["election_timeout_s"], key=lambda value: abs(value - 1))
-    means = frame[frame["election_timeout_s"] == seconds].groupby("world", sort=False)["outage_s"].mean()
-    outages = [f"{shown(outage, 's')} ({system})" for system, outage in means.items()]
-    columns = {
-        "outage after the crash": statistic("outage_s", "s", "mean"),
-        "needless elections": statistic("needless_elections", "", "mean"),
-        "latency without faults": statistic("calm_s", "s"),
-    }
-    metrics = [Plotted(["outage_s"], "outage [ms]", 1e3), Plotted(["needless_elections"], "needless elections")]
-    title = "Outage after a crash, and elections that a pause causes"
-    return Conclusion(
-        answer=f"With a timeout of {shown(seconds, 's')}, the leader's crash stops all clients for {listed(outages)}.",
-        table=compared(frame, ["election_timeout_s", "world"], columns, heading="election timeout, system"),
-        panels=[side_by_side.panel(frame, "election_timeout_s", "election timeout [s]", metrics, title=title)],
-    )
+    nearest = min(found.every("outage_s"), key=lambda each: abs(each.point["election_timeout_s"] - 1))
+    outages = found.every("outage_s", election_timeout_s=nearest.point["election_timeout_s"])
+    told = listed([f"{each} ({TITLES[each.point['system']]})" for each in outages])
+    return f"With a timeout of {nearest.at('election_timeout_s')}, the leader's crash stops all clients for {told}."
 
 
 sweep = Sweep(
@@ -91,7 +73,10 @@ sweep = Sweep(
     seeds=0,
     live=5,
     metric="outage_s",
-    conclude=conclude,
+    show=["outage_s", "needless_elections", "calm_s"],
+    titles={"outage_s": "outage after the crash", "calm_s": "latency without faults"},
+    lead=lead,
+    plots=[{"kind": "bar", "x": "election_timeout_s", "y": ["outage_s", "needless_elections"], "by": "system"}],
     stated=[ALIKE],
     axes={
         "election_timeout_s": "The shortest time without a leader after which a server starts an election.",

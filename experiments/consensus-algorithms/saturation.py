@@ -13,13 +13,13 @@ from typing import Any
 import numpy as np
 
 from bench.network.presets import network as named
-from bench.sweep import Conclusion, Model, Sweep, SweepResult, overlay
+from bench.sweep import Findings, Sweep
 from bench.theory.queueing import batches, waits
 from bench.theory.quorums import quorum_round_trip
 from bench.theory.sampling import draw
-from bench.trial import ServiceTimes
-from bench.trial.capacity import CAPACITY
-from bench.units import plural
+from bench.trial import Result, ServiceTimes
+from bench.trial.record import RunRecord
+from bench.units import listed, plural
 
 NETWORK = "lan"
 SERVICE = ServiceTimes()  # the models leave out the cost of a byte, because values have only 16
@@ -82,36 +82,27 @@ def together(nodes: int, rate: float) -> Samples | None:
     return total
 
 
-def median(samples: Samples | None) -> float | None:
-    return None if samples is None else float(np.median(samples))
-
-
-ALONE = Model("One operation at a time (M/D/1)", "p50_s", lambda nodes, rate: median(alone(nodes, rate)))
-TOGETHER = Model("Batches at the leader and the disks", "p50_s", lambda nodes, rate: median(together(nodes, rate)))
-
-
 # --- the report -----------------------------------------------------------------------------------------------------
 
 
-def conclude(result: SweepResult) -> Conclusion:
-    """What batching gains at the capacity, and how far the models are from the latency of the probes."""
-    capacities = result.judged.complete(CAPACITY).groupby("nodes")[CAPACITY].median().dropna()
+def measure(result: Result, _: RunRecord) -> dict[str, float | None]:
+    """The median latency as a multiple of each model's. The closed loop that begins a search has no rate."""
+    nodes, rate, p50_s = result.spec.nodes, result.spec.workload.rate, result.latency_s.p50
+    if rate is None or p50_s is None:
+        return {}
+    models = {"over_batched": together(nodes, rate), "over_unbatched": alone(nodes, rate)}
+    return {name: None if each is None else p50_s / float(np.median(each)) for name, each in models.items()}
+
+
+def lead(found: Findings) -> str:
+    """What batching gains at the capacity."""
     gains = [
-        f"With {plural(nodes, 'server')}, the capacity is {capacity / unbatched(nodes):.1f} times the "
-        f"{unbatched(nodes):,.0f} operations per second that a leader could serve without batching."
-        for nodes, capacity in zip(capacities.index, capacities, strict=True)
+        f"{each.value / unbatched(each.point['nodes']):.1f} times with {plural(each.point['nodes'], 'server')}"
+        for each in found.every("capacity")
     ]
-    probes = result.frame().dropna(subset="rate")  # the closed loop that begins a search has no rate
-    probes = probes[probes["rate"] <= probes["nodes"].map(capacities)]
-    grouped, single = (overlay(probes, model, ("nodes", "rate")) for model in (TOGETHER, ALONE))
-    return Conclusion(
-        answer=" ".join(gains),
-        details=[grouped.sentence(), single.sentence()],
-        panels=[grouped.panel("rate", y_label="median latency", log=True)] if grouped.cells else [],
-    )
+    return f"Batching raises the capacity above that of a leader that takes one operation at a time: {listed(gains)}."
 
 
-# Compare-and-sets only: each goes through the log, and both reads and writes, so that it can be judged.
 sweep = Sweep.of(
     "raft",
     {"nodes": [3, 5], "rate": "max"},
@@ -121,8 +112,17 @@ sweep = Sweep.of(
     network=NETWORK,
     clients=32,
     keys=256,
-    workload="cas-only",
-    conclude=conclude,
+    workload="cas-only",  # each goes through the log, and both reads and writes, so that it can be judged
+    measure=measure,
+    titles={
+        "over_batched": "p50 over the model of batches",
+        "over_unbatched": "p50 over the model without batches (M/D/1)",
+    },
+    lead=lead,
+    plots=[
+        {"x": "rate", "y": ["p50", "over_batched"], "by": "nodes"},
+        {"x": "rate", "y": "over_unbatched", "by": "nodes"},
+    ],
     biases=(
         "A simulated message costs the leader 15 us and a sync 250 us, on any machine. With --service calibrated "
         "they come from this machine's floor, and the models no longer apply.",

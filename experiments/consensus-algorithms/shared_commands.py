@@ -8,10 +8,7 @@ from __future__ import annotations
 
 import msgspec
 
-from bench.results.answer import Choice, Comparison
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import statistic
-from bench.sweep.panels import lines, one_world
+from bench.sweep import Findings, Sweep
 from bench.trial import Trial
 from bench.trial.presets import closed_loop
 
@@ -31,47 +28,13 @@ def trial(loops: int, commands: str) -> Trial:
     )
 
 
-def conclude(result: SweepResult) -> Conclusion:
-    """How many times the operations a second, by the number of closed loops."""
-    df = result.frame()
-    df = one_world(df) if len(df) else df
-    medians = df.groupby(["loops", "commands"])[["throughput_ops_s", "p50_s"]].median() if len(df) else {}
-    gains, choices, details = {}, [], []
-    for loops in dict.fromkeys(df["loops"]) if len(df) else ():
-        if (loops, ALONE) not in medians.index or (loops, SHARED) not in medians.index:
-            continue
-        alone, shared = medians.loc[loops, ALONE], medians.loc[loops, SHARED]
-        gains[loops] = shared["throughput_ops_s"] / alone["throughput_ops_s"]
-        both = [df[(df["loops"] == loops) & (df["commands"] == commands)] for commands in (ALONE, SHARED)]
-        cells = [column(rows) for column in (statistic("throughput_ops_s"), statistic("p50_s", "s")) for rows in both]
-        choices.append(Choice(str(loops), tuple(cells)))
-        details.append(
-            f"{loops} closed loops: {alone['throughput_ops_s']:,.0f} operations/s and a median latency of "
-            f"{alone['p50_s'] * 1e3:.2f} ms with {ALONE}, {shared['throughput_ops_s']:,.0f} and "
-            f"{shared['p50_s'] * 1e3:.2f} ms with {SHARED}."
-        )
-    if not gains:
-        return Conclusion(answer="No two complete trials differ in this alone: there is nothing to compare.")
-    best = max(gains, key=lambda loops: gains[loops])
-    columns = ("operations per second, alone", "operations per second, shared", "latency, alone", "latency, shared")
-    return Conclusion(
-        answer=f"Sharing commands gives at best {gains[best]:.1f} times the throughput, with {best} closed loops. This "
-        f"assumes that the loops are threads of {CLIENTS} clients.",
-        table=Comparison(columns, tuple(choices), "closed loops"),
-        details=details,
-        panels=[
-            lines(
-                df,
-                "loops",
-                "throughput_ops_s",
-                by="commands",
-                title="Throughput by the number of closed loops",
-                x_label="closed loops",
-                y_label="operations per second",
-                log_x=True,
-            )
-        ],
+def lead(found: Findings) -> str:
+    """The largest gain over the numbers of closed loops."""
+    gain, loops = max(
+        (each.value / found.of("throughput", commands=ALONE, loops=each.point["loops"]).value, each.at("loops"))
+        for each in found.every("throughput", commands=SHARED)
     )
+    return f"Sharing commands gives at best {gain:.1f} times the throughput, with {loops} threads in {CLIENTS} clients."
 
 
 sweep = Sweep(
@@ -84,7 +47,9 @@ sweep = Sweep(
     live=3,
     budget_s=150.0,
     metric="throughput_ops_s",
-    conclude=conclude,
+    show=["throughput_ops_s", "p50_s"],
+    lead=lead,
+    plots=[{"x": "loops", "y": "throughput", "by": "commands", "x_scale": "log", "x_label": "closed loops"}],
     axes={
         "loops": "Number of closed loops, each of which sends its next operation when the last one is answered.",
         "commands": "Whether each loop is a client with commands of its own (a client each), or a thread of one of "

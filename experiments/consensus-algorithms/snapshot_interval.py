@@ -8,15 +8,14 @@ from __future__ import annotations
 
 from bench.faults.spec import Crash, Partition
 from bench.network.presets import network
-from bench.results.answer import shown
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.panels import one_world, pairs
-from bench.trial import Trial
+from bench.sweep import Findings, Sweep
+from bench.trial import Result, Trial
+from bench.trial.record import RunRecord
 from bench.units import nanoseconds
 from bench.workload.spec import Workload
 
 NEVER = 1_000_000
+LONGEST = "snapshot_safety.longest_log"
 
 
 def trial(snapshot_entries: int) -> Trial:
@@ -38,39 +37,19 @@ def trial(snapshot_entries: int) -> Trial:
     )
 
 
-def _interval(every: int) -> str:
-    return "without snapshots" if every >= NEVER else f"with a snapshot every {every:,} entries"
+def measure(result: Result, _: RunRecord) -> dict[str, float | None]:
+    """How many snapshots the servers took, and how many the leader had to install at a follower."""
+    return {"snapshots": result.coverage.get("snapshot", 0), "installed": result.coverage.get("installed", 0)}
 
 
-def conclude(result: SweepResult) -> Conclusion:
-    """The length of the log against the number of snapshots."""
-    df = one_world(result.complete("snapshot_safety.longest_log"))
-    if df.empty:
-        return Conclusion(answer="No trial was complete.")
-    df = df.assign(longest=df["snapshot_safety.longest_log"])
-    marks = {(row.point["snapshot_entries"], row.result.runtime, row.result.seed): row.result.coverage
-             for row in result.rows}  # fmt: skip
-    counts = [marks[each] for each in zip(df["snapshot_entries"], df["runtime"], df["seed"], strict=True)]
-    df = df.assign(**{name: [each.get(name, 0) for each in counts] for name in ("snapshot", "installed")})
-    longest = df.groupby("snapshot_entries")["longest"].max().dropna()
-    answer = "The length of the log was not measured in these trials."
-    if len(longest):
-        ends = [f"{shown(longest[every])} entries {_interval(every)}" for every in longest.index[[0, -1]].unique()]
-        answer = f"A server's log grew to {', and to '.join(ends)}."
-    columns = {
-        "longest log, in entries": statistic("longest", how="max"),
-        "snapshots taken per trial": statistic("snapshot", how="mean"),
-        "snapshots installed at followers per trial": statistic("installed", how="mean"),
-    }
-    named = df.assign(every=df["snapshot_entries"].map(lambda n: "never" if n >= NEVER else f"every {n:,} entries"))
-    return Conclusion(
-        answer=f"{answer} The simulator charges nothing for writing a snapshot, so measure that cost live.",
-        table=compared(named, "every", columns, heading="snapshot"),
-        panels=[
-            pairs(named, "every", {"": "longest"}, title="Length of the log by how often a snapshot is taken",
-                  x_label="longest log of a server [entries]")
-        ],
-    )  # fmt: skip
+def lead(found: Findings) -> str:
+    """The longest log with the most frequent snapshots, and without any."""
+    shortest, never = min(found.every(LONGEST)), found.of(LONGEST, snapshot_entries=NEVER)
+    found.require(shortest < never)
+    return (
+        f"A server's log grew to {shortest} entries with a snapshot every {shortest.at('snapshot_entries')} entries, "
+        f"and to {never} without snapshots."
+    )
 
 
 sweep = Sweep(
@@ -79,16 +58,18 @@ sweep = Sweep(
     grid={"snapshot_entries": [200, 1000, 5000, NEVER]},
     trial=trial,
     seeds=5,
-    metric="snapshot_safety.longest_log",
-    conclude=conclude,
+    metric=LONGEST,
+    measure=measure,
+    show=[LONGEST, "snapshots", "installed"],
+    titles={LONGEST: "longest log, in entries", "snapshots": "snapshots taken", "installed": "installed at followers"},
+    lead=lead,
+    plots=[{"kind": "bar", "x": "snapshot_entries", "y": LONGEST}],
+    stated=["The simulator charges nothing for writing a snapshot, so measure that cost live."],
+    biases=("The state is only 500 small values.",),
     axes={
         "snapshot_entries": "Number of log entries between two snapshots; 1000000 means that none is taken. Frequent "
         "snapshots keep the log short, but a follower that falls behind then needs one sooner.",
     },
-    biases=(
-        "The simulator charges nothing for writing a snapshot. That cost shows only in live trials, whose state is "
-        "500 small values.",
-    ),
 )
 
 if __name__ == "__main__":

@@ -15,8 +15,7 @@ import numpy as np
 from bench.history import OK
 from bench.history.history import READ, WRITE
 from bench.network.presets import EC2_2013, network
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.panels import one_world, tables, unfolded
+from bench.sweep import Model, Sweep
 from bench.theory.quorums import between, quorum_round_trip
 from bench.theory.sampling import draw as draw_delays
 from bench.trial import Result, ServiceTimes, Trial
@@ -96,28 +95,12 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     return found
 
 
-def conclude(result: SweepResult) -> Conclusion:
-    """The times by the client's region, and how far they are from the model's."""
-    df = one_world(result.complete("leader")).dropna(subset="leader")
-    if df.empty:
-        return Conclusion(answer="The leader changed in every trial.")
-    long = unfolded(df, ["read_s", "write_s"], "client", REGIONS)
-    writes_ms = 1e3 * long.groupby(["leader_region", "client"], observed=True)["write_s"].median().dropna()
-    ratios = [value / predicted_ms(*cell) for cell, value in writes_ms.items()]
-    write = {"a write [ms]": lambda rows: 1e3 * rows["write_s"].median()}
-    read = {
-        f"a read, {way} [ms]": lambda rows, way=way: 1e3 * rows[rows["reads"] == way]["read_s"].median()
-        for way in df["reads"].unique()
-    }
-    return Conclusion(
-        answer="This assumes the same load from all five regions.",
-        details=[f"Measured over the model's: {min(ratios):.3f} to {max(ratios):.3f} (medians, {len(ratios)} pairs)."],
-        panels=[
-            tables(long, "leader_region", "client", values, title=f"How long {what} take, by the leader's and the "
-                   "client's region", x_label="client in", y_label="leader in", one_scale=True)
-            for what, values in (("writes", write), ("reads", read))
-        ],
-    )  # fmt: skip
+def predicted_mean_s(leader_region: str) -> float:
+    """The mean over the clients' regions of a write's predicted time."""
+    return float(np.mean([predicted_ms(leader_region, client) for client in REGIONS])) / 1e3
+
+
+BY_REGION = {"kind": "heat", "x": "region", "by": "leader_region", "y": "p50", "x_label": "client's region"}
 
 
 sweep = Sweep(
@@ -128,7 +111,12 @@ sweep = Sweep(
     measure=measure,
     seeds=12,
     metric="p50_s",
-    conclude=conclude,
+    expected=[Model("formula", "mean_write_s", predicted_mean_s, source="the round trips of Moraru et al., SOSP 2013")],
+    plots=[
+        {**BY_REGION, "where": {"operation": "write", "reads": "index"}, "title": "How long writes take"},
+        {**BY_REGION, "where": {"operation": "read"}, "title": "How long reads take"},
+    ],
+    stated=["All five regions send the same load."],
     named=("leader_region",),
     choose=("leader_region",),
     want="mean_write_s",

@@ -7,26 +7,17 @@ the same load and the same partition: two of five servers, with four of ten clie
 from __future__ import annotations
 
 from itertools import permutations
-from typing import TYPE_CHECKING
 
 import numpy as np
 
 from bench.faults.spec import Cut
 from bench.history import OK
 from bench.network.presets import network
-from bench.results.answer import shown
-from bench.sweep import Conclusion, Panel, Sweep, SweepResult
-from bench.sweep.comparisons import compared, share_of, statistic
-from bench.sweep.findings import contenders
-from bench.sweep.panels import one_world
+from bench.sweep import Findings, Sweep
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
-from bench.units import nanoseconds, plural
+from bench.units import nanoseconds
 from bench.workload.spec import Workload
-
-if TYPE_CHECKING:
-    import pandas as pd
-    from matplotlib.figure import Figure
 
 BEGIN_S, END_S, TIMEOUT_S = 0.5, 2.5, 0.5
 SERVERS, CLIENTS = 5, 10
@@ -41,9 +32,8 @@ SYSTEMS = {
 }
 """No operation may time out merely because its client waited for a server on the other side. Raft's clients therefore
 move on quickly, those of the store ask their nearest server, and ABD's ask all servers anyway."""
+SERVED = ["served", "served_majority", "served_minority"]
 ABOUT = {"raft": "Raft (CP)", "abd": "ABD (CP)", "quorums": "leaderless, QUORUM", "one": "leaderless, ONE (AP)"}
-NAMES = {"raft": "Raft", "abd": "ABD", "quorums": "a leaderless store at QUORUM", "one": "a leaderless store at ONE"}
-"""The systems within a sentence."""
 
 
 def trial(system: str) -> Trial:
@@ -78,80 +68,12 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     return {name: float((history.outcome[rows] == OK).mean()) if rows.any() else None for name, rows in chosen.items()}
 
 
-def conclude(result: SweepResult) -> Conclusion:
-    """Served and right, system by system."""
-    df = result.frame()
-    df = one_world(df)
-    if df.empty:
-        return Conclusion(answer="No trial was complete.")
-    details = []
-    for system in SYSTEMS:
-        rows = df[df["system"] == system]
-        if rows.empty:
-            continue
-        held = [
-            f"{model} {(rows[f'holds.{model}'] == 'valid').mean():.0%}"
-            for model in ("register", "sequential", "causal", "read-your-writes", "monotonic-reads")
-        ]
-        details.append(
-            f"{ABOUT[system]}: {rows['served'].mean():.1%} served during the partition; "
-            f"histories that satisfy: {', '.join(held)}."
-        )
-    wrong = {"invalid": 1.0, "valid": 0.0}
-    df = df.assign(
-        about=df["system"].map(ABOUT),
-        nonlinear=df["holds.register"].map(wrong),
-        noncausal=df["holds.causal"].map(wrong),
-    )
-    served = df.groupby("system")["served"].mean()
-    most = df[df["system"] == served.idxmax()]
-    answer = contenders(df, "system", "served", highest=True, how="mean").claim(
-        f"During the partition, the most operations ({shown(served.max(), 'share')}) were served by "
-        f"{NAMES[served.idxmax()]}, with {int(most['nonlinear'].sum())} of {plural(len(most), 'history')} not "
-        "linearizable.",
-        f"the most operations served during the partition ({shown(served.max(), 'share')})",
-        NAMES.__getitem__,
-    )
-    if len(promised := df[df["system"].isin(("raft", "abd"))]):
-        majority, minority = (shown(promised[f"served_{side}"].mean(), "share") for side in ("majority", "minority"))
-        answer += (
-            f" The systems that promise linearizability served {majority} on the majority's side and {minority} on "
-            "the minority's."
-        )
-    columns = {
-        "served, majority side": statistic("served_majority", "share", "mean"),
-        "served, minority side": statistic("served_minority", "share", "mean"),
-        "histories not linearizable": share_of("nonlinear"),
-        "histories not causal": share_of("noncausal"),
-    }
-    table = compared(df, "about", columns, heading="system")
-    return Conclusion(answer=answer, table=table, details=details, panels=[panel(df)])
-
-
-def panel(df: pd.DataFrame) -> Panel:
-    """The two answers beside each other."""
-
-    def draw() -> Figure:
-        from bench.report.plots import dots
-
-        rows = []
-        for system in SYSTEMS:
-            mine = df[df["system"] == system]
-            if len(mine):
-                rows.append(
-                    (
-                        ABOUT[system],
-                        [float(v) * 100 for v in mine["served"]],
-                        [100.0 * float((mine["holds.register"] == "valid").mean())],
-                    )
-                )
-        names = ("operations served", "histories linearizable")
-        return dots(rows, x_label="share of the operations, or of the histories [%]", names=names)
-
-    return Panel(
-        title="Availability and linearizability under the same partition",
-        caption="Operations served during the partition, and histories that are linearizable.",
-        draw=draw,
+def lead(found: Findings) -> str:
+    """The minority's side with the store that needs one server, and with those that promise linearizability."""
+    return (
+        f"On the minority's side, a leaderless store at ONE served {found.of('served_minority', system='one')} of the "
+        f"operations and broke linearizability in {found.of('broke.register', system='one')} of the trials, while "
+        f"the CP systems served {max(found.every('served_minority', system=['raft', 'abd']))}."
     )
 
 
@@ -163,8 +85,17 @@ sweep = Sweep(
     measure=measure,
     seeds=10,
     metric="served",
-    maximised=("served",),
-    conclude=conclude,
+    show=["served_majority", "served_minority", "broke.register", "broke.causal"],
+    titles={
+        "served": "served in the partition",
+        "served_majority": "served, majority side",
+        "served_minority": "served, minority side",
+        "broke.causal": "trials that broke causal consistency",
+    },
+    shares=SERVED,
+    maximised=SERVED,
+    lead=lead,
+    plots=[{"kind": "bar", "x": "system", "y": ["served", "broke.register"], "labels": ABOUT}],
     axes={
         "system": "The system on five servers: Raft (raft), majority registers without a leader (abd), or a "
         "leaderless store that waits for a majority of replicas (quorums) or for a single one (one).",

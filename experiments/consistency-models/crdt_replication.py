@@ -6,27 +6,18 @@ Four of five replicas add to one set without tombstones. The fifth may be cut of
 from __future__ import annotations
 
 import re
-from itertools import cycle
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from bench.advisor.questions.subjects.tombstones import away, scripted
 from bench.errors import UsageError
-from bench.results.answer import shown
-from bench.sweep import Conclusion, Panel, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import contenders
-from bench.sweep.subsets import one_world, only
-from bench.trial import Trial
-
-if TYPE_CHECKING:
-    import pandas as pd
-    from matplotlib.figure import Figure
+from bench.sweep import Findings, Part, Sweep
+from bench.trial import Result, Trial
+from bench.trial.record import RunRecord
 
 NODES, RATE, LOAD_S = 5, 5, 40
 UPDATES = RATE * LOAD_S
 AKKA_S, AKKA = 2.0, "pushed-50"
-MARKERS = (("s", 10), ("^", 7), ("D", 6), (".", 4), ("s", 7), ("x", 5))
-SPREAD = "replicas.spread_mean_s"
+SPREAD, FULL = "replicas.spread_mean_s", "replicas.full_states"
 
 
 def params_of(style: str) -> dict[str, Any]:
@@ -47,78 +38,24 @@ def trial(style: str, interval_s: float, away_s: float) -> Trial:
     return scripted("set", steps, NODES, LOAD_S, params_of(style) | {"gossip_interval_s": interval_s}, faults=faults)
 
 
-def conclude(result: SweepResult) -> Conclusion:
-    """The styles at the interval closest to Akka's."""
-    df = result.complete()
-    if df.empty:
-        return Conclusion(answer="No trial was complete.")
-    df = one_world(df)
-    df = df.assign(sent=df["load.bytes"] / UPDATES, catch_up=df["convergence.bytes"] / 1000)
-    interval_s = min(df["interval_s"].unique(), key=lambda each: abs(each - AKKA_S))
-    least, most = df["away_s"].min(), df["away_s"].max()
-    rows = df[df["interval_s"] == interval_s]
-    calm = rows[rows["away_s"] == least].groupby("style", observed=True)[["sent", SPREAD]].mean()
-    cheapest, costliest = calm["sent"].idxmin(), calm["sent"].idxmax()
-    first, last = (
-        f"{style} ({shown(calm['sent'][style])} bytes per update, everywhere after {shown(calm[SPREAD][style], 's')})"
-        for style in (cheapest, costliest)
+def measure(result: Result, _: RunRecord) -> dict[str, float | None]:
+    """The bytes per update during the load, and the kB after it."""
+    after = result.figures.get("convergence.bytes")
+    return {"sent": result.figures["load.bytes"] / UPDATES, "catch_up": None if after is None else after / 1000}
+
+
+def lead(found: Findings) -> str:
+    """Full states against deltas that are gossiped or pushed, at Akka's interval and buffer."""
+    styles, calm = ("state", "delta-50", AKKA), {"interval_s": AKKA_S, "away_s": 0.0}
+    state, delta, pushed = (found.of("sent", style=each, **calm) for each in styles)
+    gossiped, at_once = (found.of(SPREAD, style=each, **calm) for each in styles[1:])
+    return (
+        f"Deltas with a buffer of 50 take {delta} bytes per update, against {state} for full states; pushing them as "
+        f"Akka does takes {pushed}, and reaches all replicas in {at_once} instead of {gossiped}."
     )
-    answer = f"At an interval of {shown(interval_s, 's')}, the least is sent by {first}"
-    answer += f", against {last}." if len(calm) > 1 else "."
-    sent = f"{shown(calm['sent'].min())} bytes per update, against {shown(calm['sent'].max())} with {costliest}"
-    merit = f"the least traffic at an interval of {shown(interval_s, 's')} ({sent})"
-    answer = contenders(rows[rows["away_s"] == least], "style", "sent", how="mean").claim(answer, merit)
-    columns = {
-        "bytes per update": only(statistic("sent", how="mean"), away_s=least),
-        "time to reach all": only(statistic(SPREAD, "s", "mean"), away_s=least),
-        "full states": only(statistic("replicas.full_states", how="mean"), away_s=least),
-    }
-    panels = [
-        panel(
-            df[df["away_s"] == least], "Bytes and delay", sent="bytes per update", **{SPREAD: "time to reach all [s]"}
-        )
-    ]
-    if most:
-        late = rows[rows["away_s"] == most].groupby("style", observed=True)["catch_up"].mean()
-        answer += (
-            f" Catching up after {shown(most, 's')} away took from {shown(late.min())} kB to {shown(late.max())} kB."
-        )
-        columns["full states, one away"] = only(statistic("replicas.full_states", how="mean"), away_s=most)
-        columns["kB to catch up"] = only(statistic("catch_up", how="mean"), away_s=most)
-        columns["time to catch up"] = only(statistic("convergence.after_s", "s", "mean"), away_s=most)
-        labels = {"sent": "bytes per update, during the load", "catch_up": "kB to catch up"}
-        panels.append(panel(df[df["away_s"] == most], f"With a member away for {shown(most, 's')}", **labels))
-    named = rows.assign(style=[each + " (Akka)" * (each == AKKA) for each in rows["style"]])
-    table = compared(named, "style", columns, heading=f"style, every {shown(interval_s, 's')}")
-    return Conclusion(answer=answer, table=table, panels=panels)
 
 
-def panel(df: pd.DataFrame, title: str, **labels: str) -> Panel:
-    """Two metrics over the gossip interval, with a line for each style."""
-
-    def draw() -> Figure:
-        from matplotlib.figure import Figure
-
-        from bench.report.drawings.theme import HEIGHT, INK, WIDTH
-        from bench.report.plotting.scales import plain_log
-
-        figure = Figure(figsize=(WIDTH * 1.2, HEIGHT))
-        for place, (column, name) in enumerate(labels.items()):
-            axes, means = figure.add_subplot(1, 2, place + 1), df.groupby(["style", "interval_s"])[column].mean()
-            # Hollow markers of falling size stay visible where lines coincide.
-            for style, (marker, size) in zip(df["style"].unique(), cycle(MARKERS)):
-                label = None if place else style
-                axes.plot(means[style], marker=marker, markersize=size, mfc="none", linewidth=1.2, label=label)
-            if (AKKA, AKKA_S) in means.index:
-                label = None if place else "Akka's 2 s and 50"
-                axes.plot(AKKA_S, means[AKKA, AKKA_S], "o", markersize=15, mfc="none", color=INK, label=label)
-            plain_log(axes, "x", list(df["interval_s"].unique()))
-            plain_log(axes, "y", [each for each in means if each > 0] or [1])
-            axes.set(xlabel="gossip interval [s]", ylabel=name)
-        figure.legend(loc="outside lower center", ncols=4)
-        return figure
-
-    return Panel(title, "Means over trials. The number in a style's name is its delta buffer.", draw)
+BY_INTERVAL = {"x": "interval_s", "by": "style", "x_scale": "log", "y_scale": "log", "x_label": "gossip interval"}
 
 
 sweep = Sweep(
@@ -132,7 +69,31 @@ sweep = Sweep(
     trial=trial,
     seeds=5,
     metric="load.bytes",
-    conclude=conclude,
+    measure=measure,
+    parts={
+        "connected": Part(
+            "All replicas are connected, and gossip every 2 s",
+            ["sent", SPREAD, FULL],
+            where={"interval_s": AKKA_S, "away_s": 0.0},
+        ),
+        "away": Part(
+            "One replica was away for 20 s",
+            ["catch_up", "convergence.after_s", FULL],
+            where={"interval_s": AKKA_S, "away_s": 20.0},
+        ),
+    },
+    titles={
+        "sent": "bytes per update",
+        SPREAD: "time to reach all",
+        FULL: "full states sent",
+        "catch_up": "kB to catch up",
+        "convergence.after_s": "time to catch up",
+    },
+    lead=lead,
+    plots=[
+        {**BY_INTERVAL, "y": ["sent", SPREAD], "where": {"away_s": 0.0}},
+        {**BY_INTERVAL, "y": ["sent", "catch_up"], "where": {"away_s": 20.0}},
+    ],
     axes={
         "style": "What replicas send: state, operations, delta-N (gossip of deltas, with a buffer of N updates), or "
         "pushed-N (the same, and each delta also goes to all peers at once).",

@@ -5,20 +5,14 @@ All replicas update one counter, or one set whose value keeps the same size. Som
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from bench.advisor.questions.subjects.tombstones import Step, scripted
 from bench.errors import UsageError
 from bench.faults.spec import LoseDisk
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.panels import lines
-from bench.sweep.subsets import one_world, only
+from bench.sweep import Findings, Part, Sweep
 from bench.trial import Trial
 from bench.units import listed, nanoseconds
-
-if TYPE_CHECKING:
-    import pandas as pd
 
 LIVE = 20
 """Elements in the value of a set."""
@@ -70,66 +64,24 @@ def trial(datatype: str, updates: int, replicas: int, replaced: int) -> Trial:
     return scripted(kind, steps, replicas, SECOND_BURST_S + 1 + replicas, params, faults=faults)
 
 
-def along(df: pd.DataFrame, axis: str) -> pd.DataFrame:
-    """The trials in which all other axes have their smallest value."""
-    for other in AXES:
-        df = df if other == axis else df[df[other] == df[other].min()]
-    return df
+def growing(found: Findings, axis: str) -> str:
+    """The types that grow along an axis while the other axes have their smallest value."""
+    trials = found.trials()
+    found.require(trials[axis].nunique() > 1)
+    least = {each: trials[each].min() for each in AXES}
+    return listed(
+        [
+            each.at("datatype")
+            for each in found.every(ENTRIES, **least | {axis: trials[axis].max()})
+            if each.value > found.of(ENTRIES, datatype=each.point["datatype"], **least).value
+        ]
+    )
 
 
-def _answer(df: pd.DataFrame, growing: dict[str, list[str]]) -> str:
-    """What updates cost, which is what matters most, and then what replicas cost."""
-
-    def types(axis: str) -> str:
-        others = [each for each in df["datatype"].unique() if each not in growing[axis]]
-        if len(growing[axis]) > 2 > len(others):
-            return " except ".join(["every type", *others])
-        return listed(growing[axis]) or "no type"
-
-    largest = df.nlargest(1, ENTRIES).iloc[0]
-    size = f"{largest[ENTRIES]:,.0f} entries after {largest['updates']:,} updates"
-    first = f"The largest state is that of {largest['datatype']}, with {size}."
-    if growing.get("updates") == [largest["datatype"]]:
-        first = f"Only {largest['datatype']} grows with the number of updates, to {size}."
-    elif "updates" in growing:
-        first = f"Updates add entries to {types('updates')}, and the largest state has {size}."
-    clauses = {"replicas": "more replicas add entries to", "replaced": "replaced replicas leave entries behind in"}
-    second = ", and ".join(f"{text} {types(axis)}" for axis, text in clauses.items() if axis in growing)
-    return f"{first} {second[:1].upper()}{second[1:]}." if second else first
-
-
-def conclude(result: SweepResult) -> Conclusion:
-    """Which types grow along which axis."""
-    df = result.complete()
-    if df.empty:
-        return Conclusion(answer="No trial was complete.")
-    df = one_world(df)
-    base = {axis: df[axis].min() for axis in AXES}
-    columns = {", ".join(f"{base[axis]} {axis}" for axis in AXES if base[axis]): only(statistic(ENTRIES), **base)}
-    nouns = {"updates": "updates", "replicas": "replicas", "replaced": "replaced replicas"}
-    growing, panels = {}, []
-    for axis in (each for each in AXES if df[each].nunique() > 1):
-        most, rows = df[axis].max(), along(df, axis)
-        columns[f"{most} {axis}"] = only(statistic(ENTRIES), **(base | {axis: most}))
-        sizes = rows.groupby(["datatype", axis], sort=False, observed=True)[ENTRIES].median()
-        grow = [each for each in rows["datatype"].unique() if sizes[each, most] > sizes[each, base[axis]]]
-        growing[axis] = grow
-        title = f"Entries by the number of {nouns[axis]}"
-        panels.append(
-            lines(
-                rows,
-                axis,
-                ENTRIES,
-                by="datatype",
-                title=title,
-                x_label=f"number of {nouns[axis]}",
-                y_label="entries in one replica",
-                log_x=axis == "updates",
-                log_y=True,
-            )
-        )
-    answer = _answer(df, growing)
-    return Conclusion(answer=answer, table=compared(df, "datatype", columns, heading="entries of"), panels=panels)
+def lead(found: Findings) -> str:
+    """Which types grow without bound: with their updates, or with the replicas that they have ever had."""
+    updates, replaced = (growing(found, axis) or "no type" for axis in ("updates", "replaced"))
+    return f"Updates add entries to {updates}, and replaced replicas leave entries behind in {replaced}."
 
 
 sweep = Sweep(
@@ -139,7 +91,18 @@ sweep = Sweep(
     trial=trial,
     seeds=1,
     metric=ENTRIES,
-    conclude=conclude,
+    parts={
+        "updates": Part("Five replicas", [ENTRIES], where={"replicas": 5, "replaced": 0}),
+        "replicas": Part("After 100 updates", [ENTRIES], where={"updates": 100}),
+    },
+    titles={ENTRIES: "entries"},
+    conditions=list(AXES),
+    lead=lead,
+    plots=[
+        {"x": "updates", "y": ENTRIES, "by": "datatype", "where": {"replicas": 5, "replaced": 0}, "y_scale": "log"},
+        {"x": "replicas", "y": ENTRIES, "by": "datatype", "where": {"updates": 100, "replaced": 0}, "y_scale": "log"},
+        {"x": "replaced", "y": ENTRIES, "by": "datatype", "where": {"updates": 100, "replicas": 5}, "y_scale": "log"},
+    ],
     named=["datatype"],
     axes={
         "datatype": "The type. pn-counter-unpruned keeps the sums of replaced replicas. or-set keeps its tombstones, "

@@ -16,7 +16,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from random import Random
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import Any, NamedTuple
 
 import numpy as np
 
@@ -24,18 +24,13 @@ from bench.faults.spec import Cut
 from bench.history import OK
 from bench.history.history import READ
 from bench.network.spec import Network, Regions
-from bench.results.answer import Metric, shown, words
-from bench.sweep import Conclusion, Panel, Sweep, SweepResult
-from bench.sweep.comparisons import Column, compared
+from bench.results.answer import shown
+from bench.sweep import Findings, Part, Sweep
 from bench.systems.registry import description_of
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
-from bench.units import nanoseconds
+from bench.units import listed, nanoseconds
 from bench.workload.spec import Call, Workload
-
-if TYPE_CHECKING:
-    import pandas as pd
-    from matplotlib.figure import Figure
 
 SITES, CLIENTS, READERS = 3, 18, 6
 """The first ``READERS`` clients never write: one whose write times out changes its server, and would miss reads."""
@@ -46,20 +41,14 @@ EVERY_S, TIMEOUT_S = 0.4, 0.35
 """A client gives up before its next operation is due, so each client is one session."""
 WRITES = 0.6
 """Share of the operations of a client that writes."""
-MODELS = {
-    "linearizable": "holds.register",
-    "sequential": "holds.sequential",
-    "causal": "holds.causal",
-    "read-your-writes": "holds.read-your-writes",
-    "monotonic reads": "holds.monotonic-reads",
-    "eventual": "holds.agreement",
-}
+MODELS = ("register", "sequential", "causal", "read-your-writes", "monotonic-reads")
+BROKE = {f"broke.{model}": f"not {model.replace('register', 'linearizable')}" for model in MODELS}
 SERVED = {
-    "majority reads": "majority_reads",
-    "majority writes": "majority_writes",
-    "minority reads": "minority_reads",
-    "minority writes": "minority_writes",
-    "reads after moving": "moved_reads",
+    "majority_reads": "majority reads",
+    "majority_writes": "majority writes",
+    "minority_reads": "minority reads",
+    "minority_writes": "minority writes",
+    "moved_reads": "reads after moving",
 }
 
 
@@ -223,7 +212,7 @@ def trial(store: str, seed: int) -> Trial:
         workload=Workload(clients=CLIENTS, keys=SITES, mix=(("read", 1.0),), script=script(seed)),
         faults=cuts(row.nodes, seed),
         clock_offset=nanoseconds(row.skew_s),
-        measure=tuple(column.removeprefix("holds.") for name, column in MODELS.items() if name != "eventual"),
+        measure=MODELS,
     )
 
 
@@ -250,103 +239,17 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     return found
 
 
-def _held(column: str) -> Column:
-    """Of the trials that the checker decided."""
-
-    def cell(rows: pd.DataFrame) -> Metric:
-        held, decided = int((rows[column] == "valid").sum()), int(rows[column].isin(("valid", "invalid")).sum())
-        return Metric(text=f"{held} of {decided}", value=held / decided, unit="share") if decided else words("unknown")
-
-    return cell
-
-
-def _metric(column: str, unit: str, *, leader_cut: bool | None = None) -> Column:
-    """The mean of a share; of a latency the lowest median, as other work on the machine only adds to it.
-
-    The cell names no source, because the name of the row does.
-    """
-
-    def cell(rows: pd.DataFrame) -> Metric:
-        values = (rows if leader_cut is None else rows[rows["leader_cut"] == leader_cut])[column].dropna()
-        if values.empty:
-            return words("-")
-        value = float(values.mean() if unit == "share" else values.min())
-        return Metric(text=f"{value:.0%}" if unit == "share" else f"{value * 1e3:.0f} ms", value=value, unit=unit)
-
-    return cell
-
-
-COLUMNS: dict[str, Column] = {
-    "promised": lambda rows: words(STORES[rows["store"].iloc[0]].promise),
-    **{name: _held(column) for name, column in MODELS.items()},
-    "read latency": _metric("read_s", "s"),
-    "write latency": _metric("write_s", "s"),
-    **{name: _metric(column, "share", leader_cut=False) for name, column in SERVED.items()},
-    "majority writes, leader cut off": _metric("majority_writes", "share", leader_cut=True),
-}
-
-
-def _answer(df: pd.DataFrame) -> str:
+def lead(found: Findings) -> str:
     """The fastest reads with and without linearizability, and the stores that take writes on the minority side."""
-    always = (df["holds.register"] == "valid").groupby(df["label"], sort=False).all()
-    refuted = (df["holds.register"] == "invalid").groupby(df["label"], sort=False).any()
-    read_s = df.groupby("label", sort=False)["read_s"].min()
-    told = [
-        f"{shown(each.min(), 's')} or more where {which}"
-        for which, each in (("every history was linearizable", read_s[always]), ("some were not", read_s[refuted]))
-        if len(each)
-    ]
-    writes = df[df["leader_cut"] == 0].groupby("label", sort=False)["minority_writes"].mean()
-    writable = " and ".join(writes.index[writes > 0.5])
-    minority = f"only by {writable}" if writable else "by none of these stores"
-    reads = ", and ".join(told)
-    return f"The median read took {reads}. Writes on the minority side of a partition were served {minority}."
-
-
-def _panel(df: pd.DataFrame, names: Mapping[str, str], title: str, caption: str) -> Panel:
-    """Columns of the table in percent; ``names`` maps each to its label."""
-
-    def draw() -> Figure:
-        from bench.report.plots import heat
-
-        groups = {str(label): rows for label, rows in df.groupby("label", sort=False)}
-        shares = [[COLUMNS[name](rows).value for name in names] for rows in groups.values()]
-        data = [[np.nan if share is None else round(100 * share) for share in row] for row in shares]
-        figure = heat([(title, data)], x_label="", y_label="", columns=list(names.values()), rows_named=list(groups),
-                      more_is_better=True)  # fmt: skip
-        figure.set_size_inches(9.0, 1.2 + 0.26 * len(groups))
-        return figure
-
-    return Panel(title=title, caption=caption, draw=draw)
-
-
-def conclude(result: SweepResult) -> Conclusion:
-    """One row for each store."""
-    df = result.complete("read_s", "write_s", "agreed", "leader_cut", *SERVED.values(), *MODELS.values())
-    if df.empty:
-        return Conclusion(answer="No trial was complete.", details=LEFT_OUT)
-    df = df.assign(
-        label=[f"{STORES[name].title} ({STORES[name].basis})" for name in df["store"]],
-        **{MODELS["eventual"]: df["agreed"].map({1.0: "valid", 0.0: "invalid"})},
+    stores = found.trials(runtime="sim").groupby("store", sort=False)
+    broke, read_s = stores["holds.register"].agg(lambda each: (each != "valid").any()), stores["read_s"].median()
+    found.require(broke.any() and not broke.all())
+    writable = stores["minority_writes"].median() > 0.5
+    return (
+        f"In the simulator, a read took {shown(read_s[~broke].min(), 's')} or more where every history was "
+        f"linearizable, and {shown(read_s[broke].min(), 's')} or more elsewhere; "
+        f"{listed(list(writable.index[writable])) or 'no store'} served the minority's writes."
     )
-    models = {name: name.replace("-your-", "-your-\n").replace(" ", "\n") for name in MODELS}
-    panels = [
-        _panel(
-            df,
-            models,
-            "Trials in which the model held [%]",
-            "A model that held in every trial may still fail. Eventual means that all sites agreed "
-            f"{LAST_S - HEAL_S:g} s after the partition; Cassandra's hints take 10 to 30 s.",
-        ),
-        _panel(
-            df,
-            {name: name.replace(" ", "\n", 1) for name in SERVED},
-            "Operations answered during the partition [%]",
-            "Of the trials in which the leader, or the only server, was on the majority side.",
-        ),
-    ]
-    table = compared(df, "label", COLUMNS, heading="store")
-    return Conclusion(answer=_answer(df), table=table, details=LEFT_OUT, panels=panels)
 
 
 sweep = Sweep(
@@ -362,19 +265,35 @@ sweep = Sweep(
     live_where=lambda store: STORES[store].basis == "measured",
     enough=lambda store: 0 if STORES[store].basis == "measured" else None,
     metric="read_s",
-    conclude=conclude,
+    parts={
+        "models": Part("Trials that broke each model", list(BROKE)),
+        "service": Part(
+            "Latency, and the share served during the partition",
+            ["read_s", "write_s", "minority_reads", "minority_writes", "moved_reads", "agreed"],
+        ),
+    },
+    titles=BROKE | SERVED | {"read_s": "read", "write_s": "write", "agreed": "agreed in the end"},
+    maximised=[*SERVED, "agreed"],
+    lead=lead,
+    plots=[
+        {"kind": "bar", "x": "store", "y": ["broke.register", "read_s"]},
+        {"kind": "bar", "x": "store", "y": ["minority_reads", "minority_writes"]},
+    ],
+    stated=["The rows of DynamoDB, Spanner and Cassandra are models, not measurements of the products."],
+    biases=(
+        *LEFT_OUT,
+        "One trial that breaks a model refutes it; trials that satisfy it prove nothing. No server crashes here.",
+        "Real servers share one machine with their clients, which adds to their latency.",
+        "The leader is cut off in about a third of the trials, so a median share served is that of the others.",
+        f"The sites agreed if their reads were equal {LAST_S - HEAL_S:g} s after the partition. Cassandra's hints take "
+        "10 to 30 s.",
+        *(f"{name} ({store.title}) promises: {store.promise}." for name, store in STORES.items()),
+    ),
     axes={
         "store": "The store and its way to read. Those of postgres, redis, etcd, zookeeper, mongodb and consul are "
         "real servers and need live trials. Those of dynamodb, spanner and cassandra are simulated models with "
         "published defaults. The others are this project's own protocols.",
     },
-    biases=(
-        *LEFT_OUT,
-        "A modelled row shows what a design does on this network. It is no measurement of the product.",
-        "One trial that breaks a model refutes it; trials that satisfy it prove nothing. No server crashes here.",
-        "Real servers share one machine with their clients, which adds to their latency. The table has the lowest "
-        "median of the trials.",
-    ),
 )
 
 if __name__ == "__main__":

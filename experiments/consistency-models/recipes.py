@@ -12,7 +12,7 @@ From 2 to 31 s either one site is cut off, or the messages of its clients take 1
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import numpy as np
 
@@ -20,17 +20,11 @@ from bench.faults.spec import Cut, SlowLink
 from bench.history import OK
 from bench.network.latency import Constant
 from bench.network.spec import Network, Regions
-from bench.results.answer import Metric, shown, words
-from bench.sweep import Conclusion, Panel, Sweep, SweepResult
-from bench.sweep.comparisons import Column, compared, statistic
+from bench.sweep import Findings, Part, Sweep
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
 from bench.units import nanoseconds
 from bench.workload.spec import Workload
-
-if TYPE_CHECKING:
-    import pandas as pd
-    from matplotlib.figure import Figure
 
 SITES, CLIENTS = 3, 6
 APART_S, WITHIN_S, SLOWER_S = 0.02, 0.002, 0.1
@@ -42,19 +36,19 @@ USES: dict[str, tuple[float | None, dict[str, Any]]] = {
 }
 """The rate of operations (None: a closed loop), and the parameters."""
 WAYS = {
-    "write-eventual": ("read-write", "eventual", "read then write, eventual"),
-    "write-quorum": ("read-write", "quorum", "read then write, quorums"),
-    "write-linearizable": ("read-write", "linearizable", "read then write, linearizable"),
-    "read-back-eventual": ("read-back", "eventual", "read back, eventual"),
-    "read-back-linearizable": ("read-back", "linearizable", "read back, linearizable"),
-    "cas": ("cas", "linearizable", "compare-and-set, linearizable"),
+    "write-eventual": ("read-write", "eventual"),
+    "write-quorum": ("read-write", "quorum"),
+    "write-linearizable": ("read-write", "linearizable"),
+    "read-back-eventual": ("read-back", "eventual"),
+    "read-back-linearizable": ("read-back", "linearizable"),
+    "cas": ("cas", "linearizable"),
 }
-FAULTS = {"none": "no fault", "slow": "slow clients", "partition": "partition"}
+FAULTS = ("none", "slow", "partition")
 
 
 def trial(use: str, way: str, fault: str, seed: int) -> Trial:
     """The fault hits each site in turn from seed to seed. Node number i is at site i modulo 3, counted from 0."""
-    (rate, params), (recipe, store, _), site = USES[use], WAYS[way], seed % SITES
+    (rate, params), (recipe, store), site = USES[use], WAYS[way], seed % SITES
     servers = {f"n{number + 1}": number == site for number in range(SITES)}
     clients = {f"c{number + 1}": number % SITES == site for number in range(CLIENTS)}
     pairs = [
@@ -91,82 +85,22 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     times = np.diff(np.sort(history.completed[load])) if closed else (history.completed - history.invoked)[load]
     apart = len(times) and not (closed and result.harm["double_holds"].count)
     return {
-        "majority_per_s": (during & ~cut_off).sum() / (HEAL_S - FAULT_S),
-        "minority_per_s": (during & cut_off).sum() / (HEAL_S - FAULT_S),
+        "majority_ops_s": (during & ~cut_off).sum() / (HEAL_S - FAULT_S),
+        "minority_ops_s": (during & cut_off).sum() / (HEAL_S - FAULT_S),
         "overhead_s": np.median(times) / 1e9 - result.params.get("work_s", 0.0) if apart else None,
     }
 
 
-def _share(harm: str | None, fault: str | None = None) -> Column:
-    """A harm, by default that of the use. It has no interval, as the cases within one trial are not independent."""
-
-    def cell(rows: pd.DataFrame) -> Metric:
-        name = harm or ("lost_writes" if rows["use"].iloc[0] == "counter" else "double_holds")
-        these = rows if fault is None else rows[rows["fault"] == fault]
-        count, of = int(these[name].sum()), int(these[f"{name}_of"].sum())
-        return Metric(text=f"{count} of {of}", value=count / of, unit="share", source="simulated") if of else words("-")
-
-    return cell
-
-
-def _under(fault: str, metric: str, unit: str, how: str) -> Column:
-    return lambda rows: statistic(metric, unit, how)(rows[rows["fault"] == fault])
-
-
-def _in_words(way: str) -> str:
-    recipe, _, store = WAYS[way][2].partition(", ")
-    return f"{recipe} ({store})"
-
-
-def _answer(df: pd.DataFrame) -> str:
-    harmed = (df["lost_writes"] > 0) | (df["double_holds"] > 0)
-    harmless = [_in_words(str(way)) for way, each in harmed.groupby(df["way"], sort=False) if not each.any()]
-    answer = "Every way lost an update or had two holders in some trial."
-    if harmless:
-        answer = f"The trials were free of lost updates and double holds only with {' and with '.join(harmless)}."
-    counter = df[df["use"] == "counter"]
-    calm = counter[counter["fault"] == "none"].groupby("way")["overhead_s"].median()
-    minority = counter[counter["fault"] == "partition"].groupby("way")["minority_per_s"].mean()
-    if {"cas", "write-eventual"} <= set(calm.index) & set(minority.index):
-        answer += (
-            f" With compare-and-set an increment takes {shown(calm['cas'], 's')} instead of "
-            f"{shown(calm['write-eventual'], 's')} on the eventual store, and a site that is cut off completes "
-            f"{shown(minority['cas'])} instead of {shown(minority['write-eventual'])} per second."
-        )
-    return answer
-
-
-def conclude(result: SweepResult) -> Conclusion:
-    """One row for each use and way."""
-    harms = ("lost_writes", "lost_writes_of", "double_holds", "double_holds_of")
-    df = result.complete("overhead_s", "majority_per_s", "minority_per_s", *harms)
-    if df.empty:
-        return Conclusion(answer="No trial was complete.")
-    df = df.assign(label=[f"{use}: {WAYS[way][2]}" for use, way in zip(df["use"], df["way"], strict=True)])
-    columns = {
-        **{f"harm, {title}": _share(None, fault) for fault, title in FAULTS.items()},
-        "updates lost, all trials": _share("lost_writes"),
-        "latency": _under("none", "overhead_s", "s", "median"),
-        "majority side": _under("partition", "majority_per_s", "/s", "mean"),
-        "minority side": _under("partition", "minority_per_s", "/s", "mean"),
-    }
-    table = compared(df, "label", columns, heading="use: recipe, store")
-    title = "Increments lost, or holds and terms that overlapped [%]"
-
-    heads = [*FAULTS.values(), "updates lost,\nall trials"]
-
-    def draw() -> Figure:
-        from bench.report.plots import heat
-
-        shares = [[each.value for each in row.metrics[: len(heads)]] for row in table.rows]
-        data = [[np.nan if share is None else 100 * share for share in row] for row in shares]
-        names = [row.setting for row in table.rows]
-        figure = heat([(title, data)], x_label="", y_label="", columns=heads, rows_named=names, harm=True)
-        figure.set_size_inches(8.0, 1.2 + 0.26 * len(names))
-        return figure
-
-    panel = Panel(title=title, caption="Each row names the use, the recipe and the store.", draw=draw)
-    return Conclusion(answer=_answer(df), table=table, panels=[panel])
+def lead(found: Findings) -> str:
+    """The ways without harm in any trial, and what compare-and-set costs."""
+    trials = found.trials().reindex(columns=["way", "lost_writes", "double_holds"])
+    harm = trials.groupby("way", sort=False).sum().sum(axis=1)
+    found.require(list(harm.index[harm == 0]) == ["cas"])
+    cas, eventual = (found.of("overhead_s", use="counter", fault="none", way=way) for way in ("cas", "write-eventual"))
+    return (
+        "The trials were free of lost updates and double holds only with compare-and-set, with which an increment "
+        f"takes {cas} instead of {eventual} on the eventual store."
+    )
 
 
 sweep = Sweep(
@@ -179,7 +113,22 @@ sweep = Sweep(
     measure=measure,
     seeds=5,
     metric="lost_writes",
-    conclude=conclude,
+    parts={
+        "counter": Part("A counter", ["lost_writes"], where={"use": "counter"}),
+        "lock": Part("A lock and an election", ["double_holds"], where={"use": ["lock", "election"]}),
+        "cost": Part(
+            "The cost for a counter in a partition",
+            ["overhead_s", "majority_ops_s", "minority_ops_s"],
+            where={"use": "counter", "fault": "partition"},
+        ),
+    },
+    titles={"overhead_s": "latency", "majority_ops_s": "majority side", "minority_ops_s": "minority side"},
+    conditions=["fault"],
+    lead=lead,
+    plots=[
+        {"kind": "heat", "x": "fault", "by": "way", "y": ["lost_writes", "double_holds"]},
+        {"kind": "bar", "x": "way", "y": "overhead_s", "by": "use", "where": {"fault": "none"}},
+    ],
     axes={
         "use": "What the application builds: a counter, a lock that is held for 100 ms, or an election whose leader "
         "renews its lease for 1 s.",

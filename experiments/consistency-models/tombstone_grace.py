@@ -6,19 +6,13 @@ Three replicas hold an OR-Set whose elements are deleted at an even rate. One is
 from __future__ import annotations
 
 import math
-from typing import TYPE_CHECKING
 
 from bench.advisor.questions.subjects.tombstones import Step, away, scripted
 from bench.errors import UsageError
-from bench.results.answer import shown
-from bench.sweep import Conclusion, Panel, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.subsets import one_world
-from bench.trial import Trial
-
-if TYPE_CHECKING:
-    import pandas as pd
-    from matplotlib.figure import Figure
+from bench.sweep import Findings, Part, Sweep
+from bench.trial import Result, Trial
+from bench.trial.record import RunRecord
+from bench.units import seconds
 
 DELETES = 3
 """Per day, which is one simulated second."""
@@ -44,76 +38,29 @@ def trial(collection: str, grace_days: float, absence_days: float) -> Trial:
     return scripted("set", steps, 3, LEAVES + days + 1, params, faults=(away(3, LEAVES, absence_days),))
 
 
-def conclude(result: SweepResult) -> Conclusion:
-    """What each way costs once the absence exceeds the grace period."""
-    df = result.complete()
-    if df.empty:
-        return Conclusion(answer="No trial was complete.")
-    df = one_world(df)
-    grace = df["grace_days"].map("{:g} days".format)
-    names = {"grace": "grace of {}", "rejoin-empty": "grace of {}, rejoin empty", "stable": "when stable"}
-    df = df.assign(
-        way=[names[way].format(days) for way, days in zip(df["collection"], grace, strict=True)],
-        back=df["resurrected_deletes"] / (DELETES * df["absence_days"]).round(),
-        lost=df["lost_writes"] / df["absence_days"].astype(int),
-        kept=df["replicas.peak_tombstones"] / DELETES,
-    )
-    longest = df[df["absence_days"] == df["absence_days"].max()]
-    days = f"{df['absence_days'].max():g} days"
-    plain = df[df["collection"] == "grace"]
-    within, beyond = (plain[side] for side in (plain["absence_days"] < plain["grace_days"], plain["back"] > 0))
-    first = (
-        f"A grace period brought back {shown(within['back'].max(), 'share')} of the missed deletes after a shorter "
-        f"absence, and up to {shown(beyond['back'].max(), 'share')} after a longer one."
-        if len(within) and len(beyond)
-        else f"Up to {shown(df['back'].max(), 'share')} of the missed deletes came back."
-    )
-    prices = []
-    if len(rows := longest[longest["collection"] == "stable"]):
-        prices.append(
-            f"collection when stable brought back {shown(rows['back'].max(), 'share')} and kept "
-            f"{rows['kept'].max():.0f} days of tombstones"
-        )
-    if len(rows := longest[longest["collection"] == "rejoin-empty"]):
-        prices.append(
-            f"rejoining empty brought back {shown(rows['back'].max(), 'share')} and lost "
-            f"{shown(rows['lost'].max(), 'share')} of that replica's writes"
-        )
-    columns = {
-        "missed deletes that came back": statistic("back", "share", "mean"),
-        "its own writes lost": statistic("lost", "share", "mean"),
-        "days of tombstones": statistic("kept", how="max"),
+def measure(result: Result, _: RunRecord) -> dict[str, float | None]:
+    """The shares of the missed deletes that came back and of the absent replica's writes that were lost."""
+    absence_days = seconds(result.spec.faults[0].length)
+    return {
+        "back": result.harm["resurrected_deletes"].count / round(DELETES * absence_days),
+        "lost": result.harm["lost_writes"].count / int(absence_days),
+        "kept": result.figures["replicas.peak_tombstones"] / DELETES,
     }
-    return Conclusion(
-        answer=first + f" After {days}, {'; '.join(prices)}." * bool(prices),
-        table=compared(longest, "way", columns, heading=f"collection, absence of {days}"),
-        panels=[Panel("Harm and tombstones by the length of the absence", "Means over trials.", lambda: draw(df))],
+
+
+def lead(found: Findings) -> str:
+    """The deletes that a plain grace period brings back, after an absence within it and after a longer one."""
+    cells = found.every("back", collection="grace")
+    within = [each for each in cells if each.point["absence_days"] < each.point["grace_days"]]
+    beyond = [each for each in cells if each.point["absence_days"] > each.point["grace_days"]]
+    found.require(bool(within and beyond))
+    return (
+        f"A grace period brought back {max(within)} of the missed deletes after a shorter absence, and up to "
+        f"{max(beyond)} after a longer one."
     )
 
 
-def draw(df: pd.DataFrame) -> Figure:
-    """Harm of both sorts, and the cost. A colour is a grace period, and a dashed line rejoins empty."""
-    from matplotlib.figure import Figure
-
-    from bench.report.drawings.canvas import COLOURS
-    from bench.report.drawings.theme import HEIGHT, INK, WIDTH
-
-    figure = Figure(figsize=(WIDTH * 1.3, HEIGHT))
-    colours = {days: COLOURS[at % len(COLOURS)] for at, days in enumerate(df["grace_days"].unique())}
-    shown_as = {
-        "back": ("missed deletes back [%]", 100),
-        "lost": ("its own writes lost [%]", 100),
-        "kept": ("tombstones [days of deletes]", 1),
-    }
-    for axes, (column, (name, scale)) in zip(figure.subplots(1, 3), shown_as.items(), strict=True):
-        for way, rows in df.groupby("way", sort=False):
-            means, first = rows.groupby("absence_days")[column].mean() * scale, rows.iloc[0]
-            style = {"grace": "o-", "rejoin-empty": "x--", "stable": ":"}[first["collection"]]
-            colour = INK if first["collection"] == "stable" else colours[first["grace_days"]]
-            axes.plot(means.index, means, style, color=colour, markersize=4, label=way if column == "back" else None)
-        axes.set(xlabel="absence [days]", ylabel=name, xlim=(0, None), ylim=(-4, 104) if scale > 1 else (0, None))
-    figure.legend(loc="outside lower center", ncols=3)
-    return figure
+TITLES = {"back": "missed deletes that came back", "lost": "its own writes lost", "kept": "days of tombstones"}
 
 
 sweep = Sweep(
@@ -123,7 +70,12 @@ sweep = Sweep(
     trial=trial,
     seeds=5,
     metric="resurrected_deletes",
-    conclude=conclude,
+    measure=measure,
+    parts={"longest": Part("After an absence of 20 days", list(TITLES), where={"absence_days": 20})},
+    titles=TITLES,
+    shares=["back", "lost"],
+    lead=lead,
+    plots=[{"x": "absence_days", "y": list(TITLES), "by": ["collection", "grace_days"], "x_label": "absence in days"}],
     named=["collection"],
     axes={
         "collection": "When tombstones go. grace: after the grace period. rejoin-empty: the same, but a replica that "

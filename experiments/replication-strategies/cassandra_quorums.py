@@ -11,13 +11,11 @@ import numpy as np
 from bench.errors import UsageError
 from bench.history.history import OK, READ, WRITE
 from bench.network import Constant, Network
-from bench.results.answer import shown
-from bench.sweep import Conclusion, Sweep, SweepResult, side_by_side
-from bench.sweep.side_by_side import Plotted
+from bench.sweep import Findings, Sweep
 from bench.systems.registry import description_of
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
-from bench.units import listed, nanoseconds
+from bench.units import nanoseconds
 from bench.workload.spec import Workload
 
 MISSING = description_of("cassandra").missing()
@@ -58,23 +56,14 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     return {"write_s": median_s(WRITE), "read_s": median_s(READ)}
 
 
-def conclude(result: SweepResult) -> Conclusion:
+def lead(found: Findings) -> str:
     """Stale reads in each world, at the levels that have the most."""
-    frame = side_by_side.with_worlds(result, {"cassandra": "Cassandra"})
-    if frame.empty:
-        return Conclusion(answer="No trial was complete.")
-    worst = frame.groupby("levels")[STALE].mean().idxmax()
-    means = frame[frame["levels"] == worst].groupby("world", sort=False)[STALE].mean()
-    shares = [f"{shown(share, 'share')} ({world})" for world, share in means.items()]
-    metrics = [
-        Plotted([STALE], "stale reads [%]", 100),
-        Plotted(["write_s"], "median write [ms]", 1e3),
-        Plotted(["read_s"], "median read [ms]", 1e3),
-    ]
-    return Conclusion(
-        answer=f"At {worst}, the share of stale reads is {listed(shares)}.",
-        table=side_by_side.table(frame, "levels", "stale reads at write/read level", STALE, "share"),
-        panels=[side_by_side.panel(frame, "levels", "write level/read level", metrics, title="Staleness and latency")],
+    simulated = max(found.every(STALE, runtime="sim"))
+    levels = simulated.point["levels"]
+    ours, real = (found.of(STALE, levels=levels, system=each, runtime="ray") for each in ("leaderless", "cassandra"))
+    return (
+        f"At {levels}, {simulated} of the reads are stale in the simulator, {ours} on our actors and {real} on "
+        "Cassandra."
     )
 
 
@@ -91,7 +80,19 @@ sweep = Sweep(
     live=3,
     enough=lambda system, levels: None if system == "leaderless" else 0,
     metric=STALE,
-    conclude=conclude,
+    show=[STALE, "write_s", "read_s"],
+    titles={STALE: "stale reads", "write_s": "median write", "read_s": "median read"},
+    shares=[STALE],
+    lead=lead,
+    plots=[
+        {
+            "kind": "bar",
+            "x": "levels",
+            "y": [STALE, "write_s", "read_s"],
+            "by": ["system", "runtime"],
+            "x_label": "write level/read level",
+        }
+    ],
     axes={
         "system": "The implementation: leaderless is ours, and cassandra is the real server, which must be installed "
         "and only runs live.",

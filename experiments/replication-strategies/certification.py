@@ -6,8 +6,6 @@ Between members a conflict ends in an abort. At one member it ends in a wait for
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 import numpy as np
 
 from bench.errors import UsageError
@@ -15,20 +13,15 @@ from bench.history import FAIL, OK
 from bench.history.history import WRITE
 from bench.network import Network
 from bench.network.spec import Regions
-from bench.results.answer import shown
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.panels import lines
+from bench.sweep import Findings, Part, Sweep
 from bench.trial import Result, Trial
 from bench.trial.presets import open_loop
 from bench.trial.record import RunRecord
 from bench.units import nanoseconds
 
-if TYPE_CHECKING:
-    import pandas as pd
-
 SINGLE, MULTI = "single-primary", "multi-primary"
 ROWS, WRITES = 8, 400
+RATE_LABEL = "writes per second to each hot row"
 NEARBY_S = 0.00025
 """The round trip between a client and its own member."""
 
@@ -67,53 +60,15 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     return {"aborted": float((history.outcome[writes] == FAIL).mean()), "commit_p50_s": median, "commit_p99_s": tail}
 
 
-def _answer(df: pd.DataFrame) -> str:
-    """Both modes in the cell with the most conflicts, and the distance at which they are rarest."""
-    busiest = df[df["row_rate"] == df["row_rate"].max()]
-    far, near = (busiest[busiest["rtt_s"] == rtt_s] for rtt_s in (busiest["rtt_s"].max(), busiest["rtt_s"].min()))
-    told = [
-        f"{mode} aborted {shown(rows['aborted'].mean(), 'share')} of the writes with a p99 latency of "
-        f"{shown(rows['commit_p99_s'].median(), 's')}"
-        for mode, rows in far.groupby("mode", sort=False)
-    ]
-    answer = (
-        f"At {far['row_rate'].iloc[0]:g} writes per second to a row and a round trip of "
-        f"{shown(far['rtt_s'].iloc[0], 's')}, {', and '.join(told)}."
+def lead(found: Findings) -> str:
+    """Both modes in the cell with the most conflicts."""
+    multi = max(found.every("aborted", mode=MULTI))
+    single = multi.point | {"mode": SINGLE}
+    return (
+        f"At {multi.at('row_rate')} writes per second to a row and a round trip of {multi.at('rtt_s')}, {MULTI} "
+        f"aborted {multi} of the writes, and {SINGLE} {found.of('aborted', **single)} with a p99 of "
+        f"{found.of('commit_p99_s', **single)}."
     )
-    near = near[near["mode"] == MULTI]
-    if near.empty or busiest["rtt_s"].nunique() == 1:
-        return answer
-    share = shown(near["aborted"].mean(), "share")
-    return f"{answer} With a round trip of {shown(near['rtt_s'].iloc[0], 's')}, {MULTI} aborted {share}."
-
-
-def conclude(result: SweepResult) -> Conclusion:
-    """Aborts against waiting."""
-    df = result.complete("aborted", "commit_p50_s", "commit_p99_s")
-    if df.empty:
-        return Conclusion(answer="No trial was complete.")
-    df = df.assign(
-        load=[f"{rate:g} writes/s per row" for rate in df["row_rate"]],
-        apart=[f"round trip {rtt_s * 1e3:g} ms" for rtt_s in df["rtt_s"]],
-    )
-    columns = {
-        "writes aborted": statistic("aborted", "share", "mean"),
-        "median commit latency": statistic("commit_p50_s", "s"),
-        "p99 commit latency": statistic("commit_p99_s", "s"),
-    }
-    multi, far = df[df["mode"] == MULTI], df[df["rtt_s"] == df["rtt_s"].max()]
-    x_label, panels = "writes per second to each hot row", []
-    if len(multi):
-        title, y_label = "Aborts in multi-primary mode", "writes aborted [%]"
-        panels.append(
-            lines(multi, "row_rate", "aborted", by="apart", title=title, x_label=x_label, y_label=y_label, scale=100)
-        )
-    title, y_label = f"Commit latency, {far['apart'].iloc[0]}", f"p99 commit, {far['apart'].iloc[0]} [ms]"
-    panels.append(
-        lines(far, "row_rate", "commit_p99_s", by="mode", title=title, x_label=x_label, y_label=y_label, scale=1e3)
-    )
-    table = compared(df, ["rtt_s", "load", "mode"], columns, heading="round trip, load, mode")
-    return Conclusion(answer=_answer(df), table=table, panels=panels)
 
 
 sweep = Sweep(
@@ -125,7 +80,20 @@ sweep = Sweep(
     measure=measure,
     seeds=5,
     metric="aborted",
-    conclude=conclude,
+    parts={
+        "busy": Part(
+            "Each hot row gets 10 writes per second",
+            ["aborted", "commit_p50_s", "commit_p99_s"],
+            where={"row_rate": 10.0},
+        )
+    },
+    titles={"aborted": "writes aborted", "commit_p50_s": "median commit", "commit_p99_s": "p99 commit"},
+    shares=["aborted"],
+    lead=lead,
+    plots=[
+        {"x": "row_rate", "y": "aborted", "by": "rtt_s", "where": {"mode": MULTI}, "x_label": RATE_LABEL},
+        {"x": "row_rate", "y": "commit_p99_s", "by": "mode", "where": {"rtt_s": 0.07}, "x_label": RATE_LABEL},
+    ],
     axes={
         "rtt_s": "Round-trip time between any two members, from 0.1 ms to 1 s.",
         "row_rate": "Writes per second to each hot row, from all clients together.",

@@ -17,10 +17,7 @@ from bench.faults.spec import AnyFault, Crash, Cut
 from bench.history import OK
 from bench.history.history import READ
 from bench.network import Constant, Network
-from bench.results.answer import shown
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.panels import tables
+from bench.sweep import Findings, Part, Sweep
 from bench.trial import Result, Trial
 from bench.trial.presets import open_loop
 from bench.trial.record import RunRecord
@@ -70,37 +67,14 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     }
 
 
-def conclude(result: SweepResult) -> Conclusion:
-    """The outage of writes by the master's place, and that of reads by system."""
-    df = result.complete("read_gap_s", "write_gap_s", "slowest_read_s", "stale_reads")
-    if df.empty:
-        return Conclusion(answer="No trial was complete.")
-    writes = " and ".join(
-        f"{shown(gap, 's')} with a {master} master"
-        for master, gap in df.groupby("master", sort=False)["write_gap_s"].max().items()
+def lead(found: Findings) -> str:
+    """The outage of writes under any fault, and that of reads by system."""
+    writes = found.every("write_gap_s")
+    chain, craq = (max(found.every("read_gap_s", system=each)) for each in MODES)
+    return (
+        f"A failure stops writes for {min(writes)} to {max(writes)}, and reads for up to {chain} with a chain and "
+        f"{craq} with CRAQ (medians)."
     )
-    reads = " and ".join(
-        f"{shown(gap, 's')} with {system}"
-        for system, gap in df.groupby("system", sort=False)["read_gap_s"].max().items()
-    )
-    answer = (
-        f"A failure of any member stopped writes, typically for {shown(df['write_gap_s'].median(), 's')}, and for up "
-        f"to {writes}. Reads stopped for up to {reads}, and {df['stale_reads'].sum():.0f} were stale."
-    )
-    columns = {
-        "reads stop, median": statistic("read_gap_s", "s"),
-        "slowest read, median": statistic("slowest_read_s", "s"),
-        "writes stop, median": statistic("write_gap_s", "s"),
-        "writes stop, longest": statistic("write_gap_s", "s", "max"),
-    }
-    values = {
-        "reads stop [ms]": lambda rows: 1e3 * rows["read_gap_s"].median(),
-        "slowest read [ms]": lambda rows: 1e3 * rows["slowest_read_s"].median(),
-        "writes stop [ms]": lambda rows: 1e3 * rows["write_gap_s"].median(),
-    }
-    caption = "Medians over trials. Gaps of some 50 ms also occur without a fault, between random arrivals."
-    panel = tables(df, "fault", "system", values, title="Outage", caption=caption, one_scale=True)
-    return Conclusion(answer=answer, table=compared(df, ["system", "fault", "lease_s"], columns), panels=[panel])
 
 
 sweep = Sweep(
@@ -112,7 +86,26 @@ sweep = Sweep(
     measure=measure,
     seeds=6,
     metric="write_gap_s",
-    conclude=conclude,
+    parts={
+        "separate": Part(
+            "The master has servers of its own",
+            ["read_gap_s", "slowest_read_s", "write_gap_s", "stale_reads"],
+            where={"master": "separate"},
+        )
+    },
+    titles={"read_gap_s": "reads stop", "slowest_read_s": "slowest read", "write_gap_s": "writes stop"},
+    lead=lead,
+    plots=[
+        {
+            "kind": "heat",
+            "x": "system",
+            "by": "fault",
+            "y": ["read_gap_s", "slowest_read_s", "write_gap_s"],
+            "where": {"master": "separate"},
+            "caption": "Gaps of some 50 ms also occur without a fault, between random arrivals.",
+        },
+        {"kind": "bar", "x": "fault", "y": "write_gap_s", "by": ["system", "master"]},
+    ],
     axes={
         "system": "The chain reads at its tail, and CRAQ at every member.",
         "fault": "The head, the middle or the tail is killed, or the tail is cut off from the other servers while "

@@ -6,26 +6,17 @@ No hints are stored, as after an outage that outlasts them.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from bench.faults.spec import Crash
 from bench.network.presets import network
-from bench.sweep import Conclusion, Panel, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.subsets import one_world, only
+from bench.sweep import Findings, Sweep
 from bench.trial import Trial
 from bench.units import nanoseconds
 from bench.workload.spec import Call, Workload
-
-if TYPE_CHECKING:
-    from matplotlib.figure import Figure
 
 KEYS = 2000
 RATE = 2000
 QUIET_S = 300.0
 CLIENTS = 8
-SHARE = "bounded-staleness.stale_share"
-"""All reads follow the deletes, so a read that finds a value is stale."""
 
 
 def trial(every_s: float, longer_s: float) -> Trial:
@@ -55,51 +46,13 @@ def trial(every_s: float, longer_s: float) -> Trial:
     )
 
 
-def conclude(result: SweepResult) -> Conclusion:
-    """Which share of the deleted keys is back."""
-    df = result.complete()
-    if df.empty:
-        return Conclusion(answer="No trial was complete.")
-    df = one_world(df)
-    back = df.groupby(["every_s", "longer_s"])[SHARE].mean()
-    columns = {
-        f"keys that came back, repair every {every:g} s": only(statistic(SHARE, "share", "mean"), every_s=every)
-        for every in df["every_s"].unique()
-    }
-    named = df.assign(grace=[f"outage + {longer:g} s" for longer in df["longer_s"]])
-    table = compared(named, "grace", columns, heading="grace period")
-    worst = back[back > 0]
-    answer = (
-        f"A grace period longer than the outage is not enough: up to {worst.max():.0%} of the deleted keys came back. "
-        "Repair has to have finished within it."
-        if len(worst)
-        else "No deleted key came back."
-    )
-    return Conclusion(answer=answer, table=table, panels=[panel(result)])
-
-
-def panel(result: SweepResult) -> Panel:
-    """Keys that are back, by how much longer tombstones are kept."""
-
-    def draw() -> Figure:
-        from bench.report.plots import dots
-
-        df = result.frame()
-        often = sorted(df["every_s"].unique())
-        rows = []
-        for longer in sorted(df["longer_s"].unique()):
-            mine = df[df["longer_s"] == longer]
-            few, many = (
-                [100 * float(v) for v in mine[mine["every_s"] == each][SHARE]] for each in (often[0], often[-1])
-            )
-            rows.append((f"tombstones kept for outage + {longer:g} s", few, many))
-        names = tuple(f"repair every {each:g} s" for each in (often[0], often[-1]))
-        return dots(rows, x_label="deleted keys that came back [%]", names=names)
-
-    return Panel(
-        title="Deleted keys that came back, by the grace period",
-        caption="The less often Merkle trees are compared, the longer repair takes.",
-        draw=draw,
+def lead(found: Findings) -> str:
+    """The largest share of the deleted keys that is back."""
+    worst = max(found.every("resurrected_deletes"))
+    found.require(worst.value > 0)
+    return (
+        "A grace period must outlast the outage and the repair after it: one that only outlasted the outage brought "
+        f"back up to {worst} of the deleted keys."
     )
 
 
@@ -110,7 +63,20 @@ sweep = Sweep(
     trial=trial,
     seeds=3,
     metric="resurrected_deletes",
-    conclude=conclude,
+    show=["resurrected_deletes"],
+    titles={"resurrected_deletes": "keys that came back"},
+    conditions=["every_s"],
+    lead=lead,
+    plots=[
+        {
+            "kind": "bar",
+            "x": "longer_s",
+            "y": "resurrected_deletes",
+            "by": "every_s",
+            "x_label": "tombstones are kept for the outage, and so much longer",
+            "caption": "The less often Merkle trees are compared, the longer repair takes.",
+        }
+    ],
     axes={
         "every_s": "Interval at which replicas compare their Merkle trees (anti-entropy). The longer it is, the later "
         "the returning server learns of the deletions.",

@@ -9,38 +9,30 @@ A power loss mounts a disk image, which needs root. Without root, give fault=cra
 from __future__ import annotations
 
 from random import Random
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from bench.faults.spec import Crash, PowerLoss
-from bench.results.answer import Metric, words
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.subsets import only
+from bench.sweep import Part, Sweep
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
 from bench.units import nanoseconds
 from bench.workload.spec import Workload
 
-if TYPE_CHECKING:
-    import pandas as pd
-
-SETTINGS: dict[str, tuple[str, str, dict[str, Any]]] = {
-    "redis-none": ("redis", "no persistence", {"persistence": "none"}),
-    "redis-rdb": ("redis", "snapshots (default)", {"persistence": "rdb"}),
-    "redis-everysec": ("redis", "appendfsync everysec", {"persistence": "everysec"}),
-    "redis-always": ("redis", "appendfsync always", {"persistence": "always"}),
-    "postgres-off": ("postgres", "synchronous_commit off", {"synchronous_commit": False}),
-    "postgres-on": ("postgres", "synchronous_commit on (default)", {"synchronous_commit": True}),
+SETTINGS: dict[str, tuple[str, dict[str, Any]]] = {
+    "redis-none": ("redis", {"persistence": "none"}),
+    "redis-rdb": ("redis", {"persistence": "rdb"}),
+    "redis-everysec": ("redis", {"persistence": "everysec"}),
+    "redis-always": ("redis", {"persistence": "always"}),
+    "postgres-off": ("postgres", {"synchronous_commit": False}),
+    "postgres-on": ("postgres", {"synchronous_commit": True}),
 }
-"""The system, the setting in its own words, and the parameters of the trial."""
-PRODUCTS = {"redis": "Redis", "postgres": "PostgreSQL"}
-FAULTS = {"crash": "SIGKILL", "power-loss": "power loss"}
+"""The system and its parameters. The products default to redis-rdb and postgres-on."""
 EARLIEST_S, DOWN_S = 2.0, 0.1
 
 
 def trial(setting: str, fault: str, rate: float, seed: int) -> Trial:
     """The fault comes at a random moment of the server's rhythm of syncs, and no later write hides what it took."""
-    system, _, params = SETTINGS[setting]
+    system, params = SETTINGS[setting]
     at, down = nanoseconds(round(EARLIEST_S + Random(seed).random(), 3)), nanoseconds(DOWN_S)
     return Trial(
         protocol=system,
@@ -51,35 +43,6 @@ def trial(setting: str, fault: str, rate: float, seed: int) -> Trial:
         workload=Workload(mix=(("write", 1.0),), clients=4, rate=float(rate), keys=1000),
         faults=(Crash(at=at, target="n1", down=down) if fault == "crash" else PowerLoss(at=at, down=down),),
     )
-
-
-def label(setting: str) -> str:
-    """A setting as the product's documentation names it."""
-    system, name, _ = SETTINGS[setting]
-    return f"{PRODUCTS[system]}, {name}"
-
-
-def _lost(rows: pd.DataFrame) -> Metric:
-    if rows.empty:
-        return words("-")
-    lost, of = int(rows["lost_writes"].sum()), int(rows["lost_writes_of"].sum())
-    return Metric(text=f"{lost:,} of {of:,}", value=float(lost), source="measured")
-
-
-def conclude(result: SweepResult) -> Conclusion:
-    """What each fault took, and two traps."""
-    df = result.complete("lost_writes")
-    columns = {f"writes lost, {name}": only(_lost, fault=fault) for fault, name in FAULTS.items()}
-    # An image makes each sync slower, so response times are those of the trials without one.
-    columns["write p50"] = only(statistic("p50_s", "s"), fault="crash")
-    said = ["SIGKILL alone cannot show that a setting is durable, because the kernel keeps what it has cached."]
-    if df["setting"].str.startswith("redis").any():
-        said.append(
-            "Turn Redis's append-only file on with CONFIG SET while it runs: editing redis.conf and restarting erases "
-            "the data."
-        )
-    table = compared(df.assign(setting=df["setting"].map(label)), "setting", columns)
-    return Conclusion(answer=" ".join(said), table=table)
 
 
 def measure(result: Result, _: RunRecord) -> dict[str, float | None]:
@@ -93,14 +56,20 @@ def measure(result: Result, _: RunRecord) -> dict[str, float | None]:
 sweep = Sweep(
     name="durability",
     question="Which acknowledged writes do Redis and PostgreSQL lose when they are killed, and when the power fails?",
-    grid={"setting": list(SETTINGS), "fault": list(FAULTS), "rate": [100]},
+    grid={"setting": list(SETTINGS), "fault": ["crash", "power-loss"], "rate": [100]},
     named=("setting", "fault"),
     trial=trial,
     measure=measure,
     seeds=0,
     live=5,
     metric="lost_writes",
-    conclude=conclude,
+    parts={"faults": Part("Acknowledged writes lost, by fault", ["lost_writes"])},
+    plots=[
+        {"kind": "bar", "x": "setting", "y": "lost_writes", "by": "fault"},
+        # An image makes each sync slower, so response times are those of the trials without one.
+        {"kind": "bar", "x": "setting", "y": "p50", "where": {"fault": "crash"}},
+    ],
+    stated=["SIGKILL alone cannot show that a setting is durable, because the kernel keeps what it has cached."],
     choose=("setting",),
     want="no lost_in_power_loss, then fewest lost_writes",
     shares=("lost_in_power_loss",),
@@ -115,6 +84,8 @@ sweep = Sweep(
     biases=(
         "The load is shorter than the time to Redis' first snapshot, so snapshots lose all of it.",
         "The disk is honest: it keeps whatever the kernel has written to it, and tears no write.",
+        "Turn Redis's append-only file on with CONFIG SET while it runs: editing redis.conf and restarting erases "
+        "the data.",
     ),
 )
 

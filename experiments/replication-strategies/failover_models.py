@@ -13,21 +13,17 @@ from __future__ import annotations
 import functools
 import zlib
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
 
 import pandas as pd
 from msgspec.structs import replace
 
 from bench.errors import UsageError
 from bench.provenance import ROOT
-from bench.sweep import Choice, Comparison, Conclusion, Panel, Sweep, SweepResult, number, shown, words
+from bench.sweep import Findings, Model, Part, Sweep, SweepResult
 from bench.sweep.scripts import module_of
-from bench.trial import Trial, failovers
+from bench.trial import Result, Trial, failovers
+from bench.trial.record import RunRecord
 from bench.units import listed
-
-if TYPE_CHECKING:
-    from matplotlib.axes import Axes
-    from matplotlib.figure import Figure
 
 COST = module_of(Path(__file__).with_name("failover_cost.py"), "sweep")
 MODELS = {
@@ -44,7 +40,6 @@ CELL = ["system", "setting", "fault"]
 PUBLISHED = "published"
 CELLS = Path("results/replication-strategies/failover_cost/cells.csv")
 HOW = "run bench sweep failover_cost --out FOLDER, and give measured=FOLDER"
-FAULTS = {"kill": ("killed", "o"), "pause": ("paused", "s"), "partition": ("cut off", "^")}
 
 
 def published() -> tuple[str, Path | None]:
@@ -126,95 +121,29 @@ def compare(predicted: pd.DataFrame, real: pd.DataFrame) -> pd.DataFrame:
     return df.assign(agrees=df["in_time"] & df["same_loss"]).reset_index()
 
 
-def _name(cell: Any) -> str:
-    return f"{COST.PRODUCTS[cell.system]}, {cell.setting}, {FAULTS[cell.fault][0]}"
+def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
+    """The cost as in failover_cost, and the number of lost writes."""
+    harm = result.harm.get("lost_writes")
+    return failovers.cost(result, record) | {"lost": harm.count if harm else None}
 
 
-def _difference(cell: Any) -> str:
-    outage = f"an outage of {shown(cell.outage_s, 's')} where the server had {shown(cell.outage_s_real, 's')}"
-    loss = f"{shown(cell.lost)} lost writes per trial where the server had {shown(cell.lost_real)}"
-    told = [outage] * (not cell.in_time) + [loss] * (not cell.same_loss)
-    return f"{_name(cell)}: the model predicts {', and '.join(told)}."
+def on_server(metric: str, system: str, setting: str, fault: str, measured: str) -> float | None:
+    """What was measured on the real server in a cell; None if it was not."""
+    return measurements(measured)[metric].get((system, setting, fault))
 
 
-def _table(df: pd.DataFrame) -> Comparison:
-    def row(cell: Any) -> Choice:
-        outages = number(cell.outage_s_real, "s", "measured"), number(cell.outage_s, "s", "simulated")
-        losses = number(round(cell.lost_real, 1), "", "measured"), number(round(cell.lost, 1), "", "simulated")
-        return Choice(_name(cell), (*outages, *losses, words("yes" if cell.agrees else "no")))
-
-    columns = ("outage", "predicted outage", "lost writes", "predicted loss", "agrees")
-    return Comparison(columns, tuple(map(row, df.itertuples())), "system, setting, primary")
-
-
-def _against(axes: Axes, df: pd.DataFrame, metric: str, label: str, least: float) -> None:
-    from bench.report.drawings.canvas import COLOURS, FAINT, RULE
-
-    top = 1.1 * max(least, df[metric].max(), df[f"{metric}_real"].max())
-    ends = [0, top]
-    axes.fill_between(ends, [0, top * (1 - TOLERANCE)], [0, top * (1 + TOLERANCE)], color=RULE, alpha=0.5, lw=0)
-    axes.plot(ends, ends, color=FAINT, lw=0.7)
-    axes.grid(visible=False)
-    for cell in df.to_dict("records"):
-        colour, marker = COLOURS[list(MODELS).index(cell["system"])], FAULTS[cell["fault"]][1]
-        face = colour if cell["setting"] == "default" else "none"
-        axes.plot(cell[f"{metric}_real"], cell[metric], marker, color=colour, mfc=face, ms=6, mew=1.1, alpha=0.85)
-    axes.set(xlim=(-0.04 * top, top), ylim=(-0.04 * top, top), aspect="equal", title=label)
-    axes.set(xlabel="measured on the server", ylabel="predicted by the model")
-
-
-def _plot(df: pd.DataFrame) -> Panel:
-    def draw() -> Figure:
-        from matplotlib.figure import Figure
-        from matplotlib.lines import Line2D
-
-        from bench.report.drawings.canvas import COLOURS, FAINT, INK
-        from bench.report.drawings.theme import HEIGHT, WIDTH
-
-        figure = Figure(figsize=(WIDTH * 1.3, HEIGHT * 1.2))
-        outage, lost = figure.subplots(1, 2)
-        _against(outage, df, "outage_s", "Outage [s]", 1)
-        intact = (df["lost"] == 0) & (df["lost_real"] == 0)
-        _against(lost, df[~intact], "lost", "Lost writes per trial", 10)
-        said = f"Not drawn: {intact.sum()} of {len(df)} cells in which\nneither loses a write"
-        lost.text(0.98, 0.03, said, transform=lost.transAxes, ha="right", size="small", color=FAINT)
-        systems = [(COST.PRODUCTS[name], colour) for name, colour in zip(MODELS, COLOURS, strict=False)]
-        above = [Line2D([], [], color=colour, lw=5, solid_capstyle="butt", label=name) for name, colour in systems]
-        above.append(Line2D([], [], ls="", label=" "))
-        below = [Line2D([], [], color=INK, marker=mark, ls="", label=name) for name, mark in FAULTS.values()]
-        below.append(Line2D([], [], color=INK, marker="o", ls="", label="filled: default"))
-        below.append(Line2D([], [], color=INK, marker="o", ls="", mfc="none", label="hollow: tuned"))
-        keys = [key for column in zip(above, below, strict=True) for key in column]
-        figure.legend(handles=keys, loc="outside lower center", ncols=5, borderpad=0.8)
-        return figure
-
-    caption = (
-        f"Each mark is a cell: the median outage, and the mean of the lost writes. In the grey band the model is "
-        f"within {TOLERANCE:.0%} of the server. Its losses are scaled to the same share of stranded clients."
+def lead(found: Findings) -> str:
+    """How many cells agree with the measured ones, and the one whose outage is farthest off."""
+    trials = found.trials()
+    found.require(trials["measured"].nunique() == 1)
+    cells = compare(summary(trials), measurements(trials["measured"].iloc[0]))
+    found.require(not cells.empty)
+    worst = cells.loc[cells["error"].abs().idxmax()]
+    return (
+        f"The model agrees with the real server in {cells['agrees'].sum()} of {len(cells)} cells (outage within "
+        f"{TOLERANCE:.0%}, writes lost in both or neither); its outage is off by at most {abs(worst['error']):.0%} "
+        f"({', '.join(worst[CELL])})."
     )
-    return Panel(title="Model against server", caption=caption, draw=draw)
-
-
-def conclude(result: SweepResult) -> Conclusion:
-    """How many cells agree with the measured ones, and which do not."""
-    frame = result.frame().sort_values(["cell", "seed"])
-    measured, *others = dict.fromkeys(point["measured"] for point in result.description.points)
-    if others:
-        raise UsageError("measured has several values: give one run of failover_cost")
-    predicted = summary(frame)
-    df = compare(predicted, measurements(measured))
-    if df.empty:
-        return Conclusion(answer=f"None of these cells was measured: {HOW}.")
-    answer = (
-        f"The model agrees with the real server in {df['agrees'].sum()} of {len(df)} cells: its median outage is "
-        f"within {TOLERANCE:.0%}, and writes are lost in both or in neither. "
-        f"The outage is off by {df['error'].abs().median():.0%} in the median, and by {df['error'].abs().max():.0%} "
-        "at most."
-    )
-    details = [_difference(cell) for cell in df[~df["agrees"]].itertuples()]
-    if len(df) < len(predicted):
-        details.append(f"Left out, as they have no measured or no simulated outage: {len(predicted) - len(df)} cells.")
-    return Conclusion(answer=answer, details=details, table=_table(df), panels=[_plot(df)])
 
 
 sweep = Sweep(
@@ -228,7 +157,6 @@ sweep = Sweep(
     },
     named=("system", "setting", "fault"),
     trial=trial,
-    measure=failovers.cost,
     seeds=10,
     metric="outage_s",
     axes={
@@ -237,8 +165,26 @@ sweep = Sweep(
         "fault": "The primary is killed, paused, or cut off together with a random half of the clients.",
         "measured": "The real trials to compare with: the folder of one run of failover_cost, or its cells.csv.",
     },
-    conclude=conclude,
-    biases=("The models were corrected against these servers, so this is no test on unseen data.",),
+    measure=measure,
+    parts={
+        "outage": Part("The primary is killed", ["outage_s"], where={"fault": "kill"}),
+        "loss": Part("The primary is cut off", ["outage_s", "lost"], where={"fault": "partition"}),
+    },
+    titles={"outage_s": "outage", "lost": "lost writes per trial"},
+    expected=[
+        Model("real server", "outage_s", functools.partial(on_server, "outage_s")),
+        Model("real server", "lost", functools.partial(on_server, "lost")),
+    ],
+    lead=lead,
+    plots=[
+        {"kind": "bar", "x": "system", "y": "outage_s", "by": "fault"},
+        {"kind": "bar", "x": "system", "y": "lost", "by": "setting", "where": {"fault": "partition"}},
+    ],
+    biases=(
+        "The models were corrected against these servers, so this is no test on unseen data.",
+        "A partition loses the writes of the clients that it strands, and each world draws these at random. The counts "
+        "of lost writes therefore differ even where the model is right.",
+    ),
 )
 
 if __name__ == "__main__":

@@ -16,16 +16,12 @@ from collections import defaultdict
 from typing import Any
 
 import numpy as np
-import pandas as pd
 
 from bench.errors import UsageError
 from bench.history import OK, History
 from bench.history.history import READ, WRITE
 from bench.network import Constant, Network
-from bench.results.answer import Comparison, shown
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.panels import tables
+from bench.sweep import Findings, Part, Sweep
 from bench.theory.wars import IDLE
 from bench.trial import Result, Trial
 from bench.trial.presets import open_loop
@@ -42,6 +38,7 @@ GUARANTEES: dict[str, dict[str, Any]] = {
     "primary": {"read_from": "primary"},
 }
 ANOMALIES = {"stale": "stale", "own_missed": "own missed", "backwards": "backwards", "no_prefix": "no prefix"}
+COSTS = ["on_primary", "read_s", "write_s"]
 LONGEST_LAG_S = 5.0
 
 
@@ -125,67 +122,14 @@ def measure(result: Result, record: RunRecord) -> dict[str, float]:
     }
 
 
-def _table(df: pd.DataFrame) -> Comparison:
-    columns = {heading: statistic(name, "share", "mean") for name, heading in ANOMALIES.items()}
-    columns["reads at the primary"] = statistic("on_primary", "share", "mean")
-    columns |= {"mean read": statistic("read_s", "s", "mean"), "mean write": statistic("write_s", "s", "mean")}
-    return compared(df, ["guarantee", "wait_s"], columns)
-
-
-def _phrase(guarantee: object) -> str:
-    name = str(guarantee)
-    special = {"none": "no guarantee", "primary": "reads at the primary", "synchronous apply": name}
-    return special.get(name, f"a {name.replace('sticky with', 'sticky replica and')}")
-
-
-def _answer(df: pd.DataFrame, lag_s: float) -> str:
-    """The guarantee without session anomalies at any lag that loads the primary least, against the worst one."""
-    session = ["own_missed", "backwards", "no_prefix"]
-    means = df[df["lag_s"] == lag_s].groupby("guarantee", sort=False)[[*ANOMALIES, "on_primary", "read_s"]].mean()
-    worst = means.iloc[int(means["own_missed"].argmax())]
-    text = (
-        f"At a lag of {shown(lag_s, 's')} and with {_phrase(worst.name)}, "
-        f"{shown(worst['stale'], 'share')} of the reads were stale and "
-        f"{shown(worst['own_missed'], 'share')} missed the user's own write. "
-    )
-    clean = means[df.groupby("guarantee")[session].max().max(axis=1).reindex(means.index) == 0]
-    if clean.empty:
-        return text + "No guarantee that was tried removed all anomalies of a session."
-    best = clean.sort_values(["on_primary", "read_s"]).iloc[0]
-    return text + (
-        f"With {_phrase(best.name)}, no session had an anomaly; reads took {shown(best['read_s'], 's')} on average, "
-        f"{shown(best['on_primary'], 'share')} went to the primary, and {shown(best['stale'], 'share')} were stale."
-    )
-
-
-def conclude(result: SweepResult) -> Conclusion:
-    """Anomalies and costs at the middle lag, and at every lag in the plots."""
-    df = result.complete(*ANOMALIES, "on_primary", "read_s", "write_s")
-    if df.empty:
-        return Conclusion(answer="No trial was complete.")
-    df = df.sort_values("cell", kind="stable")
-    lags = sorted(df["lag_s"].unique())
-    middle = lags[len(lags) // 2]
-
-    def mean(name: str, scale: float) -> Any:
-        return lambda rows: scale * rows[name].mean()
-
-    shares = {f"{heading} [%]": mean(name, 100) for name, heading in ANOMALIES.items()}
-    costs = {"reads at the primary [%]": mean("on_primary", 100)}
-    costs |= {"mean read [ms]": mean("read_s", 1e3), "mean write [ms]": mean("write_s", 1e3)}
-    at_middle = df[df["lag_s"] == middle]
-    long = pd.concat(at_middle.assign(anomaly=heading, share=at_middle[name]) for name, heading in ANOMALIES.items())
-    overview = {f"reads with the anomaly at a lag of {shown(middle, 's')} [%]": mean("share", 100)}
-    panels = [tables(long, "guarantee", "anomaly", overview, title="Which guarantee removes which anomaly", harm=True)]
-    panels += [
-        tables(df, "guarantee", "lag_s", values, title=title, caption="Means over trials.", x_label="lag")
-        for title, values in (("Anomalies by lag", shares), ("What each guarantee costs", costs))
-    ]
-    return Conclusion(
-        answer=_answer(df, middle),
-        table=_table(at_middle),
-        details=[f"The table is for a lag of {shown(middle, 's')}. Its shares are of all reads."],
-        panels=panels,
+def lead(found: Findings) -> str:
+    """The guarantee without session anomalies at any lag that loads the primary least, against none."""
+    worst = found.trials().groupby("guarantee")[["own_missed", "backwards", "no_prefix"]].max().max(axis=1)
+    best = min(found.every("on_primary", guarantee=list(worst.index[worst == 0]), lag_s=0.1))
+    return (
+        f"At a lag of 100 ms, {found.of('own_missed', guarantee='none', lag_s=0.1)} of plain reads missed the user's "
+        f'own write; with "{best.at("guarantee")}" no session had an anomaly, and {best} of the reads went to the '
+        "primary."
     )
 
 
@@ -198,7 +142,17 @@ sweep = Sweep(
     measure=measure,
     seeds=5,
     metric="read_s",
-    conclude=conclude,
+    parts={
+        "anomalies": Part("Reads with each anomaly, at a lag of 100 ms", list(ANOMALIES), where={"lag_s": 0.1}),
+        "cost": Part("The cost at that lag", COSTS, where={"lag_s": 0.1}),
+    },
+    titles=ANOMALIES | {"on_primary": "reads at the primary", "read_s": "mean read", "write_s": "mean write"},
+    shares=[*ANOMALIES, "on_primary"],
+    lead=lead,
+    plots=[
+        {"kind": "heat", "x": "lag_s", "by": "guarantee", "y": list(ANOMALIES)},
+        {"kind": "heat", "x": "lag_s", "by": "guarantee", "y": COSTS},
+    ],
     axes={
         "guarantee": "Where reads go: to a random replica (none), to one replica per user (sticky), to a replica that "
         "has reached the user's last write, last read or both (the tokens), to a random replica while writes wait "

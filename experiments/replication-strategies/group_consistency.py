@@ -7,7 +7,7 @@ clients are cut off from the rest for 26 s, which is long enough for its expulsi
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, get_args
+from typing import get_args
 
 import numpy as np
 
@@ -15,18 +15,12 @@ from bench.faults.spec import Partition
 from bench.history import OK
 from bench.history.history import READ, WRITE
 from bench.network import Lognormal, Network
-from bench.results.answer import shown
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.panels import pairs
+from bench.sweep import Findings, Part, Sweep
 from bench.trial import Result, Trial
 from bench.trial.presets import open_loop
 from bench.trial.record import RunRecord
 from bench.units import listed, nanoseconds
 from protocols.replication.group.config import Consistency
-
-if TYPE_CHECKING:
-    import pandas as pd
 
 HEALTHY, PARTITION = "healthy", "partition"
 MS = 1_000_000
@@ -67,45 +61,15 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     return found | {"stall_s": float(np.diff(commits).max()) / 1e9}
 
 
-def _answer(df: pd.DataFrame) -> str:
-    """The levels without a stale read, and how the others fared."""
-    stale = df.groupby("level", sort=False)["stale"].max()
-    fresh = list(stale.index[stale == 0])
-    where = "" if (df["condition"] == PARTITION).any() else " in a healthy group"
-    told = [f"{listed(fresh)} returned no stale read{where}." if fresh else f"Every level returned stale reads{where}."]
-    after = df[(df["level"] == "AFTER") & (df["condition"] == PARTITION)]
-    if len(after):
-        told.append(
-            f"With one secondary cut off for {PARTITION_S} s, AFTER stalled all writes for "
-            f"{shown(after['stall_s'].median(), 's')}, and {shown(after['stale'].mean(), 'share')} of its reads were "
-            "stale."
-        )
-    return " ".join(told)
-
-
-def conclude(result: SweepResult) -> Conclusion:
-    """Staleness against latency in a healthy group, and against the stall of writes in a partition."""
-    df = result.complete("stale", "read_s", "write_s", "stall_s")
-    if df.empty:
-        return Conclusion(answer="No trial was complete.")
-    healthy = df["condition"] == HEALTHY
-    df = df.assign(
-        **{f"healthy_{name}": df[name].where(healthy) for name in ("stale", "read_s", "write_s")},
-        **{f"cut_{name}": df[name].where(~healthy) for name in ("stale", "stall_s")},
+def lead(found: Findings) -> str:
+    """The levels without a stale read in any condition, and how AFTER fares in a partition."""
+    stale = found.trials().groupby("level", sort=False)["stale"].max()
+    after = {"level": "AFTER", "condition": PARTITION}
+    return (
+        f"{listed(list(stale.index[stale == 0])) or 'No level'} kept every read fresh; with a secondary cut off, AFTER "
+        f"stalled all writes for {found.of('stall_s', **after)}, and {found.of('stale', **after)} of its reads were "
+        "stale."
     )
-    columns = {
-        "stale reads": statistic("healthy_stale", "share", "mean"),
-        "median read": statistic("healthy_read_s", "s"),
-        "median write": statistic("healthy_write_s", "s"),
-        "stale reads in a partition": statistic("cut_stale", "share", "mean"),
-        "longest gap between writes in a partition": statistic("cut_stall_s", "s"),
-    }
-    stale = {"healthy group": "healthy_stale", "one secondary cut off": "cut_stale"}
-    panels = [pairs(df, "level", stale, title="Stale reads", x_label="stale reads [%]", scale=100)]
-    if healthy.any():
-        latency, title = {"read": "read_s", "write": "write_s"}, "Latency in a healthy group"
-        panels.append(pairs(df[healthy], "level", latency, title=title, x_label="median latency [ms]", scale=1e3))
-    return Conclusion(answer=_answer(df), table=compared(df, ["level", "apply_delay_s"], columns), panels=panels)
 
 
 sweep = Sweep(
@@ -117,7 +81,24 @@ sweep = Sweep(
     measure=measure,
     seeds=8,
     metric="stale",
-    conclude=conclude,
+    parts={
+        HEALTHY: Part("The group is healthy", ["stale", "read_s", "write_s"], where={"condition": HEALTHY}),
+        PARTITION: Part(
+            f"One secondary is cut off for {PARTITION_S} s", ["stale", "stall_s"], where={"condition": PARTITION}
+        ),
+    },
+    titles={
+        "stale": "stale reads",
+        "read_s": "median read",
+        "write_s": "median write",
+        "stall_s": "longest gap between writes",
+    },
+    shares=["stale"],
+    lead=lead,
+    plots=[
+        {"kind": "bar", "x": "level", "y": "stale", "by": "condition"},
+        {"kind": "bar", "x": "level", "y": ["read_s", "write_s"], "where": {"condition": HEALTHY}},
+    ],
     axes={
         "level": "The value of group_replication_consistency for all transactions.",
         "condition": "The group is healthy, or a partition cuts one secondary and some clients off for 26 s.",

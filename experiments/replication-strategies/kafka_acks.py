@@ -17,39 +17,27 @@ left out, because those records are still being retried when it ends.
 from __future__ import annotations
 
 from random import Random
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import numpy as np
-import pandas as pd
 
 from bench.advisor.questions.inputs import links
 from bench.errors import UsageError
 from bench.faults.notation import parse_fault
 from bench.faults.spec import Crash, Cut
 from bench.history import OK
-from bench.results.result import Panel
-from bench.sweep import Conclusion, Sweep, SweepResult
+from bench.sweep import Findings, Sweep
 from bench.trial import Result, ServiceTimes, Trial
 from bench.trial.record import RunRecord
 from bench.units import nanoseconds
 from bench.workload.spec import Call, Workload
-
-if TYPE_CHECKING:
-    from matplotlib.figure import Figure
 
 RATE, CLIENTS, TIMEOUT_S = 10, 2, 15.0
 AT_S, DOWN_S, CUT_S, AFTER_CUT_S = 30.0, 30.0, 50.0, 20.0
 BEHIND_S = 29.0
 """Just below replica.lag.time.max.ms."""
 BURST, BURST_S = 100, 0.05
-HEADINGS = {
-    "crash": "one\ncrash",
-    "isolated": "leader\nisolated",
-    "cut-then-crash": "cut, then\ncrash",
-    "two-crashes": "two\ncrashes",
-    "power-loss": "power\nloss",
-}
-FAULTS = ("none", *HEADINGS)
+FAULTS = ("none", "crash", "isolated", "cut-then-crash", "two-crashes", "power-loss")
 
 
 def _schedule(fault: str, replicas: int, down: int, reached: int, at_s: float) -> tuple[list[str], float]:
@@ -160,44 +148,34 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     return {"lost": lost, "refused": refused} | by_faults.get(tuple(map(type, spec.faults)), {})
 
 
-def label(acks: str, replication_factor: int, min_insync: int, flush: bool) -> str:
-    """A setting in a few words."""
-    return f"acks={acks}, RF {replication_factor}, min ISR {min_insync}" + ", flush" * bool(flush)
-
-
-def _panel(df: pd.DataFrame, metric: str, factor: int, title: str, name: str) -> Panel:
-    """The mean of a metric for each setting and fault."""
-
-    def draw() -> Figure:
-        from bench.report.plots import heat
-
-        means = factor * df.pivot_table(metric, "setting", "fault", sort=False, observed=True)
-        columns = [HEADINGS[fault] for fault in means.columns]
-        values = means.to_numpy().tolist()
-        return heat([(name, values)], x_label="", y_label="", columns=columns, rows_named=list(means.index), harm=True)
-
-    return Panel(title=title, caption="Means over the trials.", draw=draw)
-
-
-def conclude(result: SweepResult) -> Conclusion:
-    """What each setting loses and refuses under each fault."""
-    df = result.complete("lost", "refused")
-    axes = zip(df["acks"], df["replication_factor"], df["min_insync"], df["flush"], strict=True)
-    df = df.assign(setting=[label(*each) for each in axes])
-    faulty = df[df["fault"] != "none"]
-    panels = [
-        _panel(faulty, "lost", 1, "Acknowledged records lost", f"mean records lost, at {RATE} per second"),
-        _panel(faulty, "refused", 100, "Writes refused during the fault", "writes refused [%]"),
-    ]
-    answer = "This is for the failure of one broker. To survive a power loss, flush every record."
-    return Conclusion(answer=answer, panels=panels if len(faulty) else [])
-
-
 def _compared(acks: str, replication_factor: int, min_insync: int, flush: bool, **_: Any) -> bool:
     """Weaker acks run with Kafka's default of one in-sync replica, and flushes with a majority of three or more."""
     if flush:
         return acks == "all" and replication_factor > 2 and min_insync == replication_factor // 2 + 1
     return min_insync <= replication_factor if acks == "all" else min_insync == 1 and replication_factor != 2
+
+
+def lead(found: Findings) -> str:
+    """In Kafka's words, the settings without flushes that passed every failure of one broker."""
+    metrics = ["loses_alone", "loses_after_cut", "refused_alone"]
+    trials = found.trials(flush=False).reindex(columns=["acks", "replication_factor", "min_insync", *metrics])
+    worst = trials.groupby(["acks", "replication_factor", "min_insync"]).max()
+    passed = list(worst.index[(worst == 0).all(axis=1)])
+    found.require(len(passed) == 1 < len(worst))
+    acks, replicas, in_sync = passed[0]
+    return (
+        f"Without flushes, only acks={acks} with {replicas} replicas and min.insync.replicas={in_sync} neither lost a "
+        "record nor refused a write when one broker failed."
+    )
+
+
+BY_FAULT = {
+    "kind": "bar",
+    "x": "fault",
+    "by": ["acks", "replication_factor", "min_insync", "flush"],
+    "where": {"fault": list(FAULTS[1:])},
+    "statistic": "mean",
+}
 
 
 sweep = Sweep(
@@ -218,13 +196,7 @@ sweep = Sweep(
     metric="lost",
     choose=("acks", "replication_factor", "min_insync", "flush"),
     want="allow lost_writes, no loses_alone, no loses_after_cut, no refused_alone, then calm_p99_s",
-    shares=("loses_alone", "loses_after_cut", "refused_alone"),
-    titles={
-        "loses_alone": "broker failures that lose records",
-        "loses_after_cut": "crashes after a cut that lose records",
-        "refused_alone": "writes refused with a broker down",
-        "calm_p99_s": "p99 without a fault",
-    },
+    shares=("loses_alone", "loses_after_cut", "refused_alone", "refused"),
     axes={
         "acks": "When a record counts as written: once it is sent (0), once the leader has it (1), or once all in-sync "
         "replicas have it. The first two run with min_insync=1, and not with two replicas.",
@@ -235,7 +207,23 @@ sweep = Sweep(
         "fault": "One or two hosts crash, the leader is isolated from all servers, it is cut off from its followers "
         "and crashes later, or all hosts lose power. With none, the p99 is measured.",
     },
-    conclude=conclude,
+    titles={
+        "loses_alone": "loss",
+        "loses_after_cut": "loss after a cut",
+        "refused_alone": "refusals",
+        "calm_p99_s": "normal p99",
+        "lost": "records lost",
+        "refused": "writes refused",
+    },
+    lead=lead,
+    plots=[
+        {**BY_FAULT, "y": "lost", "caption": f"Producers write {RATE} records per second."},
+        {**BY_FAULT, "y": "refused"},
+    ],
+    stated=[
+        "A loss is the share of trials that lost records when one broker failed, and refusals are the share of the "
+        "writes that failed while it was down.",
+    ],
     biases=(
         "Every crash is one of the host, and loses up to 30 s of unflushed records. A crash of Kafka's process alone "
         "loses none of them.",

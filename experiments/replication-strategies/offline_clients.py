@@ -13,29 +13,22 @@ from __future__ import annotations
 from random import Random
 from typing import Any
 
-import pandas as pd
-
 from bench.assessment.judgement import harm_of
 from bench.errors import UsageError
 from bench.faults.spec import Cut
 from bench.network import Constant, Network
-from bench.results.answer import shown
 from bench.run import prepare
 from bench.runtime.sim.run import simulate
-from bench.sweep import Conclusion, Panel, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.panels import lines
-from bench.sweep.subsets import only
+from bench.sweep import Findings, Part, Sweep
 from bench.trial import Trial
 from bench.trial.record import events_of
-from bench.units import listed, nanoseconds
+from bench.units import nanoseconds, plural
 from bench.workload.spec import Call, Workload
 
 HOUR_S, DAY_S = 3600.0, 86_400.0
 KEYS, EDITED, EDITS_PER_DAY = 200, 0.2, 50
 CENTRE, DEVICE = 0, 1
 LEAVES_S = 60.0
-RESOLUTIONS = {"lww": "last write wins", "winner": "a deterministic winner", "merge": "a merge"}
 
 
 def _calls(part: str, offline_s: float, rng: Random) -> list[Call]:
@@ -92,82 +85,21 @@ def compute(**cell: Any) -> dict[str, float]:
     }
 
 
-def _name(row: Any) -> str:
-    if row.part == "edits":
-        return f"edits lost: {row.resolution}"
-    return f"deletes undone: {row.resolution}, tombstones for {row.tombstone_days:g} d, {row.resync}"
-
-
-def _panel(rows: pd.DataFrame, by: str, title: str, y_label: str, x_label: str = "days offline") -> Panel:
-    return lines(
-        rows,
-        "offline_days",
-        "harmed",
-        by=by,
-        scale=100,
-        mean=True,
-        title=title,
-        x_label=x_label,
-        y_label=y_label,
+def lead(found: Findings) -> str:
+    """Undone deletes on either side of the tombstones' retention, unless a check failed."""
+    if failed := int((found.trials()["failed_checks"] > 0).sum()):
+        return f"Convergence, liveness or an invariant failed in {plural(failed, 'trial')}."
+    cells = found.every("harmed", part="deletes", resolution="lww")
+    within = [each for each in cells if each.point["offline_days"] <= each.point["tombstone_days"]]
+    beyond = [each for each in cells if each.point["offline_days"] > each.point["tombstone_days"]]
+    found.require(bool(within and beyond))
+    return (
+        f"With last write wins, {max(within)} of the deleted keys came back while their tombstones were kept, and up "
+        f"to {max(beyond)} after a longer absence (resync={max(beyond).at('resync')})."
     )
 
 
-def _of_deletes(rows: pd.DataFrame) -> tuple[str, list[Panel]]:
-    late = rows["offline_days"] > rows["tombstone_days"].astype(float)
-    best = rows.groupby("resolution", sort=False)["harmed"].mean().idxmin()
-
-    def worst(chosen: pd.DataFrame) -> str:
-        return shown(chosen.groupby(["offline_days", "name"])["harmed"].mean().max(), "share")
-
-    told = []
-    if len(kept := rows[~late & (rows["resolution"] == best)]):
-        told = [f"{worst(kept)} within the retention of tombstones"]
-    beyond = rows[late & (rows["resolution"] == best)].groupby("resync", sort=False)
-    if len(beyond):
-        told.append("beyond it up to " + listed([f"{worst(each)} with resync={name}" for name, each in beyond]))
-    rows = rows.assign(way=[f"{row.resync}, tombstones for {row.tombstone_days:g} d" for row in rows.itertuples()])
-    panels = [
-        _panel(
-            each,
-            "way",
-            f"Deletes undone with {name}, by resync and retention of tombstones",
-            "deleted keys that came back [%]",
-            f"days offline, with conflicts resolved by {RESOLUTIONS[str(name)]}",
-        )
-        for name, each in rows.groupby("resolution", sort=False)
-    ]
-    return f"With {RESOLUTIONS[str(best)]}, the share of deleted keys that came back was {', and '.join(told)}.", panels
-
-
-def _of_edits(rows: pd.DataFrame) -> tuple[str, list[Panel]]:
-    days = rows["offline_days"].max()
-    lost = rows[rows["offline_days"] == days].groupby("resolution", sort=False)["harmed"].mean()
-    told = listed([f"{shown(share, 'share')} with {RESOLUTIONS[str(name)]}" for name, share in lost.items()])
-    panel = _panel(rows, "resolution", "Edits lost", "acknowledged edits lost [%]")
-    return f"After {days:g} d offline, the share of lost edits was {told}.", [panel]
-
-
-def conclude(result: SweepResult) -> Conclusion:
-    """Undone deletes on either side of the tombstones' retention, and lost edits by resolution."""
-    df = result.complete("harmed")
-    if df.empty:
-        return Conclusion(answer="No trial was complete.")
-    df = df.sort_values("cell", kind="stable")
-    df = df.assign(name=[_name(row) for row in df.itertuples()])
-    parts = [(_of_edits if part == "edits" else _of_deletes)(rows) for part, rows in df.groupby("part", sort=False)]
-    columns = {
-        f"{days:g} d offline": only(statistic("harmed", "share", "mean"), offline_days=days)
-        for days in sorted(df["offline_days"].unique())
-    }
-    failed = int((df["failed_checks"] > 0).sum())
-    checked = f"Convergence, liveness or an invariant failed in {failed} of {len(df)} trials."
-    told = [checked] * bool(failed) + [sentence for sentence, _ in parts]
-    return Conclusion(
-        answer=" ".join(told[:2]),
-        table=compared(df, "name", columns, heading="harm and setting"),
-        details=told[2:] if failed else [checked],
-        panels=[each for _, panels in parts for each in panels],
-    )
+BY_DAYS = {"x": "offline_days", "y": "harmed", "x_label": "days offline"}
 
 
 sweep = Sweep(
@@ -180,7 +112,6 @@ sweep = Sweep(
         "tombstone_days": [3.0, 30.0],
         "resync": ["prune", "union"],
     },
-    parts={"deletes": ("tombstone_days", "resync"), "edits": ()},
     named=("resolution", "resync"),
     where=lambda part, resolution, **_: part == "edits" or resolution != "merge",  # the same as "winner" there
     compute=compute,
@@ -196,7 +127,18 @@ sweep = Sweep(
         "resync": "What a full resynchronisation does with a key whose tombstone is purged: the device removes it "
         "(prune), or uploads it again (union).",
     },
-    conclude=conclude,
+    parts={
+        "deletes": Part("Deleted keys that came back", ["harmed"], ["tombstone_days", "resync"]),
+        "edits": Part("Acknowledged edits that were lost", ["harmed"]),
+    },
+    titles={"harmed": "share", "failed_checks": "failed checks of convergence, liveness or invariants"},
+    shares=["harmed"],
+    conditions=["offline_days"],
+    lead=lead,
+    plots=[
+        {**BY_DAYS, "by": ["resync", "tombstone_days"], "where": {"part": "deletes"}, "y_label": "deletes undone"},
+        {**BY_DAYS, "by": "resolution", "where": {"part": "edits"}, "y_label": "edits lost"},
+    ],
     biases=(
         "The clocks are right. With last write wins, a device whose clock is ahead also beats later deletes and edits.",
         "Deletes are spread evenly over the time offline, and both sides edit all keys equally often.",

@@ -13,7 +13,6 @@ from __future__ import annotations
 from typing import Any
 
 import msgspec
-import pandas as pd
 
 from bench.errors import UsageError
 from bench.faults.spec import Crash
@@ -21,10 +20,7 @@ from bench.history import OK
 from bench.history.history import READ
 from bench.network import Constant, Network
 from bench.network.presets import NETWORKS, only
-from bench.results.answer import Comparison, shown
-from bench.sweep import Conclusion, Panel, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.panels import lines, pairs, tables, unfolded
+from bench.sweep import Findings, Part, Sweep
 from bench.trial import Result, ServiceTimes, Trial
 from bench.trial.presets import closed_loop, open_loop
 from bench.trial.record import RunRecord
@@ -33,6 +29,7 @@ from bench.units import nanoseconds, plural
 MESSAGE_NS = 100_000
 MOST_REPLICAS = 15
 REGIONS = ("VA", "OR", "EU", "JP")
+READ_IN = {f"read_{name}_s": f"mean read in {name}" for name in REGIONS}
 TOKEN = {"session": "read-your-writes"}
 PLACEMENTS: dict[str, tuple[int, dict[str, Any]]] = {
     "no replica": (0, {}),
@@ -115,66 +112,26 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     took = (history.completed - history.intended) / 1e9
     if result.spec.workload.closed:
         done = reads & ok & (history.completed >= begin) & (history.completed < end)
-        return {"capacity": float(done.sum()) * 1e9 / (end - begin)}
+        return {"reads_ops_s": float(done.sum()) * 1e9 / (end - begin)}
     if result.spec.faults:
         since = history.intended / 1e9 - CRASH_S
         during = reads & (since >= 0) & (since < DOWN_S - IN_TIME_S)
         return {"served": float((ok & (took <= IN_TIME_S))[during].mean())}
     done = reads & ok & (history.invoked >= begin) & (history.invoked < end)
-    return {f"read_s.{name}": float(took[done & (history.client == at)].mean()) for at, name in enumerate(REGIONS)}
+    return {f"read_{name}_s": float(took[done & (history.client == at)].mean()) for at, name in enumerate(REGIONS)}
 
 
-def _gain(df: pd.DataFrame) -> str:
-    capacity = df.groupby(["write_share", "replicas"])["capacity"].median().unstack()
-    few, many = int(capacity.columns[0]), int(capacity.columns[-1])
-    if few == many:
-        return f"With {plural(many, 'replica')}, the capacity was up to {shown(capacity.max().max())} reads per second."
-    gain = capacity[many] / capacity[few]
-    ends = [f"{gain[share]:.1f} at {share:.0%} writes" for share in dict.fromkeys((gain.index[0], gain.index[-1]))]
-    return (
-        f"Going from {few} to {plural(many, 'replica')} multiplied the capacity for reads by {' and by '.join(ends)}."
+def lead(found: Findings) -> str:
+    """What the most replicas add to the capacity for reads, with the fewest and with the most writes."""
+    many = max(each.point["replicas"] for each in found.every("reads_ops_s"))
+    found.require(many > 0)
+    cells = sorted(found.every("reads_ops_s", replicas=many), key=lambda each: each.point["write_share"])
+    gains = dict.fromkeys(
+        f"{each.value / found.of('reads_ops_s', **each.point | {'replicas': 0}).value:.1f} at "
+        f"{each.point['write_share']:.0%} writes"
+        for each in (cells[0], cells[-1])
     )
-
-
-def _table(df: pd.DataFrame) -> Comparison:
-    shares = sorted(df["write_share"].unique())
-    at = {f"reads at {share:.0%} writes": df["capacity"].where(df["write_share"] == share) for share in shares}
-    return compared(df.assign(**at), "replicas", {name: statistic(name, "/s") for name in at})
-
-
-def conclude(result: SweepResult) -> Conclusion:
-    """What replicas add to the capacity, take off the latency, and keep available."""
-    df = result.complete("capacity", "served").sort_values("cell", kind="stable")
-    if df.empty:
-        return Conclusion(answer="No trial was complete.")
-    capacity, regions, outage = (df[df["part"] == part] for part in ("capacity", "regions", "outage"))
-    told: list[str] = []
-    clauses: list[str] = []
-    panels: list[Panel] = []
-    if len(capacity):
-        capacity = capacity.astype({"replicas": int, "write_share": float})
-        told.append(_gain(capacity))
-        named = capacity.assign(writes=[f"{share:.0%} writes" for share in capacity["write_share"]])
-        title, label = "Capacity for reads", "capacity [reads/s]"
-        panels.append(lines(named, "replicas", "capacity", by="writes", title=title, y_label=label))
-    if len(regions):
-        far = regions.groupby("placement")[f"read_s.{REGIONS[-1]}"].median().sort_values()
-        ends = [f"{shown(far[each], 's')} ({each})" for each in dict.fromkeys((far.index[-1], far.index[0]))]
-        clauses.append(f"a read in Japan took {' or '.join(ends)}")
-        long = unfolded(regions, ["read_s"], "region", REGIONS)
-        latency = {"mean read [ms]": lambda rows: 1e3 * rows["read_s"].median()}
-        title, caption = "Latency by where the reader is", "The primary is in VA. Medians over trials."
-        panels.append(tables(long, "placement", "region", latency, title=title, caption=caption, x_label="reader"))
-    if len(outage):
-        served = outage.groupby("route")["served"].median()
-        most = f"{shown(served.max(), 'share')} of the reads sent to the {served.idxmax()}"
-        clauses.append(f"while the primary was down, {most} were answered")
-        label = f"reads answered within {shown(IN_TIME_S, 's')} [%]"
-        title = "Reads while the primary is down"
-        panels.append(pairs(outage, "route", {"": "served"}, title=title, x_label=label, scale=100))
-    if second := "; ".join(clauses):
-        told.append(f"{second[0].upper()}{second[1:]}.")
-    return Conclusion(answer=" ".join(told), table=_table(capacity) if len(capacity) else None, panels=panels)
+    return f"Going from 0 to {plural(many, 'replica')} multiplied the capacity for reads by {' and by '.join(gains)}."
 
 
 sweep = Sweep(
@@ -187,13 +144,32 @@ sweep = Sweep(
         "placement": list(PLACEMENTS),
         "route": list(ROUTES),
     },
-    parts={"capacity": ("replicas", "write_share"), "regions": ("placement",), "outage": ("route",)},
     named=("part", "placement", "route"),
     trial=trial,
     measure=measure,
     seeds=5,
     metric="p50_s",
-    conclude=conclude,
+    parts={
+        "capacity": Part("More reads", ["reads_ops_s"], ["replicas", "write_share"]),
+        "regions": Part("Nearer reads, with the primary in VA", list(READ_IN), ["placement"]),
+        "outage": Part("Reads while the primary is down", ["served"], ["route"]),
+    },
+    titles={"reads_ops_s": "reads", "served": f"answered within {IN_TIME_S * 1e3:g} ms"} | READ_IN,
+    shares=["served"],
+    maximised=["served"],
+    conditions=["write_share"],
+    lead=lead,
+    plots=[
+        {"x": "replicas", "y": "reads_ops_s", "by": "write_share", "where": {"part": "capacity"}},
+        {
+            "kind": "heat",
+            "x": "region",
+            "by": "placement",
+            "y": "mean",
+            "where": {"part": "regions", "operation": "read"},
+        },
+        {"kind": "bar", "x": "route", "y": "served", "where": {"part": "outage"}},
+    ],
     axes={
         "part": "The part capacity saturates the servers, regions has readers on three continents, and outage crashes "
         "the primary.",

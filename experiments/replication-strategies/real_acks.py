@@ -12,7 +12,7 @@ give a record up after 2 s. A broker's session is 3 s, and a follower may lag fo
 from __future__ import annotations
 
 from random import Random
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import numpy as np
 
@@ -21,17 +21,11 @@ from bench.faults.notation import parse_fault
 from bench.history import OK
 from bench.network.latency import Constant
 from bench.network.spec import Network
-from bench.results.answer import shown
-from bench.sweep import Conclusion, Panel, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
+from bench.sweep import Findings, Sweep
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
-from bench.units import listed, nanoseconds
+from bench.units import nanoseconds
 from bench.workload.spec import Call, Workload
-
-if TYPE_CHECKING:
-    import pandas as pd
-    from matplotlib.figure import Figure
 
 REAL = "apache-kafka"
 RATE, TIMEOUT_S = 5, 2.0
@@ -48,12 +42,6 @@ SHARED = {
 OWN: dict[str, dict[str, Any]] = {
     "isr": {"preset": "kafka", "operation_timeout_s": TIMEOUT_S},
     REAL: {"topics": 1, "request_timeout_s": TIMEOUT_S},
-}
-WORLDS = {("isr", "sim"): "simulator", ("isr", "ray"): "our actors", (REAL, "ray"): "Apache Kafka"}
-SHOWN = {
-    "latency_s": ("without a fault", "median latency [ms]", 1e3),
-    "acknowledged": ("followers cut off", "acknowledged [%]", 100),
-    "lost": ("leader isolated", "records lost", 1),
 }
 
 
@@ -106,62 +94,17 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     }
 
 
-def _panel(df: pd.DataFrame) -> Panel:
-    def draw() -> Figure:
-        from matplotlib.figure import Figure
-
-        from bench.report.drawings.theme import WIDTH
-        from bench.report.plotting.style import style
-
-        settings = list(dict.fromkeys(df["setting"]))
-        with style() as palette:
-            figure = Figure(figsize=(WIDTH * 1.15, 1.4 + 0.6 * len(settings)))
-            panes = figure.subplots(1, len(SHOWN), sharey=True, gridspec_kw={"wspace": 0.08})
-            for axes, (metric, (title, label, scale)) in zip(panes, SHOWN.items(), strict=True):
-                for place, (world, marker) in enumerate(zip(WORLDS.values(), "osD", strict=True)):
-                    rows = df[df["world"] == world]
-                    heights = [settings.index(each) + 0.22 * (place - 1) for each in rows["setting"]]
-                    look = {"color": palette[place], "markersize": 5, "alpha": 0.8, "clip_on": False, "zorder": 3}
-                    if len(rows):
-                        axes.plot(rows[metric] * scale, heights, marker, label=world, **look)
-                axes.set(xlabel=label, xlim=(0, 1.08 * scale * max(df[metric].fillna(0)) or 1))
-                axes.set_title(title, loc="left")
-                axes.grid(axis="x")
-                axes.tick_params(axis="y", length=0, pad=7)
-            panes[0].set_yticks(range(len(settings)), settings)
-            panes[0].set_ylim(len(settings) - 0.5, -0.5)
-            figure.legend(*panes[0].get_legend_handles_labels(), loc="outside upper left", ncols=len(WORLDS))
-            return figure
-
-    return Panel(title="Latency, acknowledged writes and lost records", caption="Each mark is a trial.", draw=draw)
-
-
-def _answer(df: pd.DataFrame) -> str:
+def lead(found: Findings) -> str:
     """The records that each world loses with the worst setting. Latencies depend on the machine."""
-    worst = df.groupby("setting")["lost"].median().fillna(0).idxmax()
-    medians = df[df["setting"] == worst].groupby("world", sort=False)["lost"].median()
-    losses = [f"{shown(lost)} ({world})" for world, lost in medians.dropna().items()]
-    if not losses:
-        return "No trial read its records back."
-    return f"With {worst}, the acknowledged records that an isolated leader loses are {listed(losses)}."
-
-
-def conclude(result: SweepResult) -> Conclusion:
-    """Each setting in each world."""
-    df = result.frame()
-    df = df[df["trial"] == "complete"].sort_values(["cell", "runtime"], ascending=[True, False])
-    if df.empty:
-        return Conclusion(answer="No trial was complete.")
-    df = df.reindex(columns=df.columns.union(list(SHOWN))).assign(
-        world=[WORLDS[each] for each in zip(df["system"], df["runtime"], strict=True)],
-        setting=[f"acks={acks}, min ISR {least}" for acks, least in zip(df["acks"], df["min_insync"], strict=True)],
+    simulated = max(found.every("lost", runtime="sim"))
+    ours, real = (found.of("lost", **simulated.point | {"system": each}, runtime="ray") for each in OWN)
+    return (
+        f"With acks={simulated.at('acks')}, an isolated leader loses {simulated} acknowledged records in the "
+        f"simulator, {ours} on our actors and {real} on Apache Kafka."
     )
-    columns = {
-        "latency": statistic("latency_s", "s"),
-        "acknowledged, followers cut off": statistic("acknowledged", "share"),
-        "lost, leader isolated": statistic("lost"),
-    }
-    return Conclusion(answer=_answer(df), table=compared(df, ["setting", "world"], columns), panels=[_panel(df)])
+
+
+TITLES = {"latency_s": "latency", "acknowledged": "acknowledged, followers cut off", "lost": "lost, leader isolated"}
 
 
 sweep = Sweep(
@@ -175,7 +118,12 @@ sweep = Sweep(
     seeds=5,
     live=3,
     metric="lost",
-    conclude=conclude,
+    show=list(TITLES),
+    titles=TITLES,
+    shares=["acknowledged"],
+    maximised=["acknowledged"],
+    lead=lead,
+    plots=[{"kind": "bar", "x": "acks", "y": list(TITLES), "by": ["system", "runtime"]}],
     axes={
         "acks": "When a record counts as written: once the leader has it (1), or once all in-sync replicas have it. "
         "The first runs with min_insync=1.",

@@ -11,20 +11,13 @@ Settings without a product's name fail over after 10 s, and their primary serves
 from __future__ import annotations
 
 import re
-from typing import TYPE_CHECKING
-
-import pandas as pd
 
 from bench.advisor.questions.subjects import commits, primaries
 from bench.errors import UsageError, unknown_name
-from bench.results.answer import shown
-from bench.sweep import Conclusion, Panel, Sweep, SweepResult
+from bench.sweep import Findings, Sweep
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
 from protocols.replication.primary.cluster.promises import failover_loses
-
-if TYPE_CHECKING:
-    from matplotlib.figure import Figure
 
 FAULT_S, EVERY_S, UNSHIPPED_S = 90.0, 0.5, 0.05
 GENERAL = {"failover_timeout_s": 10.0}
@@ -94,70 +87,16 @@ def _may_lose(params: primaries.Params, replicas: int) -> bool:
     return bool(failover_loses(primaries.settings(params, replicas), primaries.servers(replicas)))
 
 
-def promised(setting: str) -> bool:
-    """Whether the protocol promises that no failover loses an acknowledged write."""
-    return not _may_lose(*cluster(setting))
-
-
-COLUMNS = {
-    "lost, killed": ("fault", "kill", "lost_s"),
-    "lost, cut off": ("fault", "cut", "lost_s"),
-    "refused, replica down": ("fault", "replica-down", "refused_s"),
-} | {f"p99, {name}": ("placement", name, "p99_s") for name in PLACEMENTS}
-
-
-def _means(df: pd.DataFrame) -> pd.DataFrame:
-    """A row per setting, and those of ``COLUMNS`` that were run."""
-    found = {
-        name: rows.groupby("setting")[metric].mean()
-        for name, (axis, value, metric) in COLUMNS.items()
-        if len(rows := df[df[axis] == value])
-    }
-    return pd.DataFrame(found).reindex(list(dict.fromkeys(df["setting"])))
-
-
-def _bars(means: pd.DataFrame, title: str, caption: str) -> Panel:
-    """A column of bars for each of its columns, each with its value."""
-
-    def draw() -> Figure:
-        from matplotlib.figure import Figure
-
-        from bench.report.drawings.canvas import COLOURS, GREEN
-        from bench.report.drawings.theme import WIDTH
-
-        figure = Figure(figsize=(WIDTH * 1.15, 1.1 + 0.24 * len(means)))
-        row = figure.subplots(1, len(means.columns), sharey=True, squeeze=False)[0]
-        colours = [GREEN if promised(each) else COLOURS[1] for each in means.index]
-        for axes, (name, values) in zip(row, means.items(), strict=True):
-            bars = axes.barh(list(means.index), values, height=0.65, color=colours)
-            axes.bar_label(bars, [shown(float(f"{each:.2g}"), "s") for each in values], padding=3)
-            axes.set_title(name.replace(", ", ",\n"), loc="left", fontsize="medium")
-            axes.set(xticks=[], xlim=(0, 1.6 * values.max() or 1))
-            axes.grid(visible=False)
-            axes.spines["bottom"].set_visible(False)
-            axes.tick_params(axis="y", length=0)
-        row[0].set_ylim(len(means) - 0.4, -0.6)
-        marks = {"promises to lose nothing": GREEN, "does not": COLOURS[1]}
-        handles = [row[0].barh(0, 0, color=colour, label=label) for label, colour in marks.items()]
-        figure.legend(handles=handles, loc="outside lower center", ncols=2)
-        return figure
-
-    return Panel(title=title, caption=f"{caption} Means over trials; each column has its own scale.", draw=draw)
-
-
-def conclude(result: SweepResult) -> Conclusion:
-    """What each setting loses, refuses and costs under each fault and placement."""
-    means = _means(result.complete())
-    deciding = [name for name in means.columns if not name.startswith("p99") or name.endswith("three-zones")]
-    panels = [
-        _bars(means[names].dropna(), title, caption)
-        for names, title, caption in (
-            (deciding, "What each setting loses, refuses and costs", "Lost and refused writes in seconds of load."),
-            (list(means.filter(like="p99")), "Write latency by the placement of the replicas", "No fault."),
-        )
-        if names and len(means[names].dropna())
-    ]
-    return Conclusion(answer="", panels=panels, invitation="For your own cluster: bench ask sync-replicas.")
+def lead(found: Findings) -> str:
+    """What waiting for either of two replicas costs, and what it avoids."""
+    both = ("any-1-of-2", "async")
+    waited, unwaited = (found.of("zones_p99_s", setting=each) for each in both)
+    kept, lost = (max(found.every("lost_s", setting=each)) for each in both)
+    found.require(kept.value == 0 < lost.value)
+    return (
+        f"Waiting for either of two replicas lost no write, where waiting for none lost the writes of {lost}, and "
+        f"raised the p99 from {unwaited} to {waited}."
+    )
 
 
 sweep = Sweep(
@@ -181,13 +120,6 @@ sweep = Sweep(
     metric="p99_s",
     choose=("setting",),
     want="no may_lose, lost_s <= 0s, needs_replica_s <= 0s, then replicas, then zones_p99_s",
-    titles={
-        "may_lose": "may lose",
-        "lost_s": "writes lost",
-        "needs_replica_s": "writes refused with a replica down",
-        "replicas": "number of replicas",
-        "zones_p99_s": "p99 across zones",
-    },
     axes={
         "part": "The part latency measures the p99 of writes for each placement. The part failure counts the writes "
         "that each fault loses or refuses.",
@@ -199,7 +131,31 @@ sweep = Sweep(
         "fault": "For 90 s, the primary is dead (kill) or reaches only its clients (cut), or the first replica is dead "
         "(replica-down).",
     },
-    conclude=conclude,
+    titles={
+        "may_lose": "may lose a write",
+        "lost_s": "writes lost",
+        "refused_s": "writes refused",
+        "needs_replica_s": "refused with a replica down",
+        "replicas": "replicas",
+        "zones_p99_s": "p99 across zones",
+    },
+    lead=lead,
+    plots=[
+        {
+            "kind": "heat",
+            "x": "fault",
+            "by": "setting",
+            "y": ["lost_s", "refused_s"],
+            "where": {"part": "failure"},
+            "caption": "Lost and refused writes are in seconds of load.",
+        },
+        {"kind": "heat", "x": "placement", "by": "setting", "y": "p99", "where": {"part": "latency"}},
+    ],
+    stated=[
+        "Lost and refused writes are in seconds of load. A setting may lose a write (1) unless the protocol promises "
+        "otherwise (0), even if no trial lost one."
+    ],
+    invitation="For your own cluster: bench ask sync-replicas.",
     biases=("The products are presets of one model. Latency is that of the commit alone, without a query's work.",),
 )
 

@@ -7,34 +7,31 @@ less than one delay L before or after it. At r writes per key, site and second, 
 
 from __future__ import annotations
 
+import math
 from typing import Any
 
 import numpy as np
-import pandas as pd
 
 from bench.errors import UsageError
 from bench.history import OK
 from bench.history.readers.columns import operations_of
 from bench.network import Network
 from bench.network.spec import Regions
-from bench.results.answer import shown
-from bench.sweep import Conclusion, Panel, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.panels import lines
-from bench.sweep.subsets import one_world
+from bench.sweep import Findings, Model, Part, Sweep
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
 from bench.units import nanoseconds
 from bench.workload.spec import Workload
 
-SETUPS: dict[str, tuple[str, dict[str, Any]]] = {
-    "lww": ("last write wins", {"resolution": "lww"}),
-    "winner": ("winner, losers kept", {"resolution": "winner"}),
-    "merge": ("merge", {"resolution": "merge"}),
-    "home": ("home leader per key", {"writes_at": "home"}),
-    "single": ("single leader", {"writes_at": "first"}),
+SETUPS: dict[str, dict[str, Any]] = {
+    "lww": {"resolution": "lww"},
+    "winner": {"resolution": "winner"},
+    "merge": {"resolution": "merge"},
+    "home": {"writes_at": "home"},
+    "single": {"writes_at": "first"},
 }
 LOCAL_RTT_S, DURATION_S = 0.001, 9.0
+RATE_LABEL = "writes per second to one key, at each site"
 SITE_RATE = 50.0
 """Appends per second of each site. The number of keys follows from it, so that every trial is equally large."""
 APPENDS = 0.97
@@ -53,7 +50,7 @@ def trial(setup: str, key_rate: float, delay_s: float) -> Trial:
         nodes=2,
         duration=nanoseconds(DURATION_S),
         network=Network(regions=Regions(names=("a", "b"), rtt=((near, far), (far, near)), place=(0, 1))),
-        params=SETUPS[setup][1] | {"retry_s": max(0.1, 3 * delay_s)},
+        params=SETUPS[setup] | {"retry_s": max(0.1, 3 * delay_s)},
         workload=Workload(
             kind="snapshots",
             clients=2,
@@ -81,71 +78,19 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     }
 
 
-def _panels(df: pd.DataFrame, far: pd.DataFrame) -> list[Panel]:
-    local = df[~df["setup"].isin(("home", "single"))]
-    rate: dict[str, Any] = {"x_label": "writes per second to one key, at each site", "log_x": True, "mean": True}
-    lost = lines(
-        far, "key_rate", "lost", by="name", scale=100, y_label="acknowledged writes lost [%]", **rate,
-        title=f"Lost writes, sites {shown(far['delay_s'].max(), 's')} apart",
-    )  # fmt: skip
-    conflicts = lines(
-        local, "key_rate", "conflicts", by="apart", model="predicted", scale=100, y_label="writes in conflict [%]",
-        title="Conflicts by write rate and one-way delay", caption="The model is 1 - exp(-2rL).", **rate,
-    )  # fmt: skip
-    latency = lines(
-        df.assign(delay_ms=df["delay_s"] * 1e3, way=df["name"].mask(df.index.isin(local.index), "local leader")),
-        "delay_ms", "write_s", by="way", scale=1e3, mean=True, title="Write latency",
-        x_label="one-way delay between the sites [ms]", y_label="mean write latency [ms]",
-    )  # fmt: skip
-    return [lost, conflicts, latency] if len(local) else [lost, latency]
+def predicted(setup: str, key_rate: float, delay_s: float) -> float | None:
+    """The share of the writes that conflict, where both sites write every key."""
+    return None if "writes_at" in SETUPS[setup] else 1 - math.exp(-2 * key_rate * delay_s)
 
 
-def conclude(result: SweepResult) -> Conclusion:
-    """What local writes save and lose at the longest distance."""
-    df = result.complete("lost")
-    if df.empty:
-        return Conclusion(answer="No trial was complete.")
-    df = one_world(df).sort_values("cell", kind="stable")
-    df = df.assign(
-        name=[SETUPS[each][0] for each in df["setup"]],
-        apart=[f"{shown(each, 's')} apart" for each in df["delay_s"]],
-        predicted=1 - np.exp(-2 * df["key_rate"] * df["delay_s"]),
+def lead(found: Findings) -> str:
+    """What local writes save and lose at the longest distance and the lowest rate."""
+    lost = max(found.every("lost", setup="lww"), key=lambda each: (each.point["delay_s"], -each.point["key_rate"]))
+    local, single = (found.of("write_s", **lost.point | {"setup": each}) for each in ("lww", "single"))
+    return (
+        f"With sites {lost.at('delay_s')} apart, a local write took {local} instead of {single} with a single leader, "
+        f"but last write wins lost {lost} of the writes when each site wrote a key at {lost.at('key_rate')}/s."
     )
-    rate, delay_s = df["key_rate"].min(), df["delay_s"].max()
-    far = df[df["delay_s"] == delay_s]
-    lost, took = (
-        far[far["key_rate"] == rate].groupby("name", sort=False)["lost"].mean(),
-        far.groupby("setup")["write_s"],
-    )
-    told = []
-    if len(local := far[~far["setup"].isin(("home", "single"))]):
-        against = (
-            f", against a mean of {shown(took.mean()['single'], 's')} with a single leader"
-            if "single" in took.groups
-            else ""
-        )
-        told.append(f"A local write took {shown(local['write_s'].mean(), 's')}{against}")
-    if lost.any():
-        told.append(
-            f"{lost.idxmax()} lost {shown(lost.max(), 'share')} of the writes when each site wrote each key at "
-            f"{rate:g}/s"
-        )
-    safe = [str(name) for name, rows in df.groupby("name", sort=False) if not rows["lost"].any()]
-    answer = f"With sites {shown(delay_s, 's')} apart, " + (
-        ", but ".join([told[0][0].lower() + told[0][1:], *told[1:]]) if told else "no write conflicted"
-    )
-    answer += f". Nothing was lost with: {', '.join(safe)}." if safe else ". Every setup lost writes."
-    columns = {"mean write latency": statistic("write_s", "s", "mean")}
-    for each in sorted(df["key_rate"].unique()):
-        far = far.assign(**{f"lost {each}": far["lost"].where(far["key_rate"] == each)})
-        columns[f"lost at {each:g}/s per key"] = statistic(f"lost {each}", "share", "mean")
-    table = compared(far, "name", columns, heading=f"sites {shown(delay_s, 's')} apart")
-    details = [
-        f"At {each:g}/s per key and {apart}, {shown(rows['conflicts'].mean(), 'share')} of the local writes "
-        f"conflicted; the formula gives {shown(rows['predicted'].mean(), 'share')}."
-        for (apart, each), rows in df[~df["setup"].isin(("home", "single"))].groupby(["apart", "key_rate"], sort=False)
-    ]
-    return Conclusion(answer=answer, table=table, details=details, panels=_panels(df, far))
 
 
 sweep = Sweep(
@@ -165,7 +110,22 @@ sweep = Sweep(
         "conflicts, so use more seeds.",
         "delay_s": "One-way delay between the sites, including any replication lag, from 0.001 to 1 s.",
     },
-    conclude=conclude,
+    parts={
+        "loss": Part("Sites are 100 ms apart", ["lost"], where={"delay_s": 0.1}),
+        "latency": Part(
+            "One write per second to a key", ["write_s", "conflicts"], where={"delay_s": 0.1, "key_rate": 1.0}
+        ),
+    },
+    titles={"lost": "writes lost", "write_s": "mean write latency", "conflicts": "writes in conflict"},
+    shares=["lost", "conflicts"],
+    conditions=["key_rate"],
+    expected=[Model("formula", "conflicts", predicted, source="1 - exp(-2rL)")],
+    lead=lead,
+    plots=[
+        {"x": "key_rate", "y": "lost", "by": "setup", "where": {"delay_s": 0.1}, "x_label": RATE_LABEL},
+        {"x": "key_rate", "y": "conflicts", "by": "delay_s", "where": {"setup": "lww"}, "x_label": RATE_LABEL},
+        {"x": "delay_s", "y": "write_s", "by": "setup", "where": {"key_rate": 1.0}},
+    ],
     biases=(
         "Both sites write all keys equally often. If users mostly edit their own data, conflicts are much rarer.",
         "With winner, a lost write is still stored as a losing version, but no client reads it.",

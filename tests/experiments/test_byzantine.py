@@ -7,6 +7,7 @@ from typing import Any
 import pytest
 
 from bench.run import run_trial
+from bench.sweep import Findings
 from tests.experiments import small
 
 
@@ -40,10 +41,8 @@ def test_one_liar_costs_pbft_time(study: Any) -> None:
 def test_both_parts_are_told() -> None:
     result = small.run("consensus-algorithms/byzantine", "clients=1,4", "lie=Raft usurp,PBFT two-faced")
     assert set(result.complete()["verdict"]) == {"valid", "none"}, "a lie is outside what Raft promises"
-    found = small.concluded("consensus-algorithms/byzantine", result)
-    assert "in 1 of 1 trial of Raft and 0 of 1 trial of PBFT" in found.answer
-    assert found.table is not None
-    assert [row.metrics[-1].value for row in found.table.rows] == [1, 0, None]
+    small.concluded("consensus-algorithms/byzantine", result)
+    assert [each.value for each in Findings(result).every("broken", part="lies")] == [1, 0]
 
 
 @pytest.mark.long

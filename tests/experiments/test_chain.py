@@ -24,4 +24,5 @@ def test_writes_stop_for_a_lease_and_reads_only_without_the_tail() -> None:
     found = result.complete().set_index("fault")
     assert found["write_gap_s"].between(0.5, 0.75).all()
     assert found["read_gap_s"]["middle-dies"] < 0.15 and found["read_gap_s"]["tail-dies"] > 0.5
-    assert "0 were stale" in concluded(name, result).answer
+    assert found["stale_reads"].sum() == 0
+    concluded(name, result)

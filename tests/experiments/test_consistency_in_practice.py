@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.experiments.small import concluded, run, script
+from tests.experiments.small import findings, run, script
 
 PRACTICE, RECIPES = "consistency-models/practice", "consistency-models/recipes"
 
@@ -22,16 +22,17 @@ def test_every_store_gets_the_same_operations_and_no_link_between_the_sides_is_l
 
 @pytest.mark.long
 def test_each_weaker_model_is_exposed() -> None:
-    result = run(PRACTICE, "store=dynamodb-strong,sequential,causal,cassandra-one", seeds=2)
-    table = concluded(PRACTICE, result).table
-    assert table is not None
-    cells = [dict(zip(table.columns, (each.value for each in row.metrics), strict=True)) for row in table.rows]
+    found = findings(PRACTICE, "store=dynamodb-strong,sequential,causal,cassandra-one", seeds=2)
+    broke = {
+        model: [each.value for each in found.every(f"broke.{model}")] for model in ("register", "sequential", "causal")
+    }
+    assert broke == {"register": [0, 1, 1, 1], "sequential": [0, 0, 1, 1], "causal": [0, 0, 0, 1]}
     # Cassandra's hints have not arrived when the last reads are compared.
-    models = ("linearizable", "sequential", "causal", "eventual")
-    assert [[row[name] for name in models] for row in cells] == [[1, 1, 1, 1], [0, 1, 1, 1], [0, 0, 1, 1], [0, 0, 0, 0]]
-    assert [(row["minority reads"], row["minority writes"]) for row in cells] == [(0, 0), (1, 0), (1, 1), (1, 1)]
-    assert [row["reads after moving"] for row in cells] == [0, 0, 0, 1]
-    assert table.rows[0].setting.endswith("(modelled)")
+    assert [each.value for each in found.every("agreed")] == [1, 1, 1, 0]
+    served = found.trials().query("leader_cut == 0").sort_values("cell").groupby("store", sort=False)
+    assert served["minority_reads"].mean().tolist() == [0, 1, 1, 1]
+    assert served["minority_writes"].mean().tolist() == [0, 0, 1, 1]
+    assert served["moved_reads"].mean().tolist() == [0, 0, 0, 1]
 
 
 @pytest.mark.long
@@ -49,7 +50,11 @@ def test_a_server_that_is_not_installed_is_left_out_with_a_sentence(monkeypatch:
 
 @pytest.mark.long
 def test_only_compare_and_set_keeps_a_counter_and_it_stops_the_minority() -> None:
-    result = run(RECIPES, "use=counter", "way=write-eventual,cas", "fault=none,partition")
-    assert "only with compare-and-set" in concluded(RECIPES, result).answer
-    cut = result.frame().query("fault == 'partition'").set_index("way")
-    assert cut.loc["cas", "minority_per_s"] == 0 < cut.loc["write-eventual", "minority_per_s"]
+    found = findings(RECIPES, "use=counter", "way=write-eventual,cas", "fault=none,partition")
+    assert (
+        max(found.every("lost_writes", way="cas")).value
+        == 0
+        < min(found.every("lost_writes", way="write-eventual")).value
+    )
+    eventual, cas = found.every("minority_ops_s", fault="partition")
+    assert cas.value == 0 < eventual.value

@@ -14,10 +14,10 @@ import pandas as pd
 import pytest
 
 from bench.provenance import ROOT
-from bench.report.sentences import conclusions
 from bench.report.sentences.conclusions import recommended
 from bench.run import run_trial
 from bench.sweep import Conclusion, Row, SweepResult
+from bench.sweep.concluding import conclusion_of
 from bench.trial import Trial
 from tests.bench.sweep import fake
 from tests.experiments import small
@@ -78,10 +78,10 @@ def concluded(means: dict[Any, float], n: int = 50, **every: int) -> Conclusion:
         point = {axis: row[axis] for axis in ("nodes", "rtt_s", "election_timeout_s")}
         hit = (row["rtt_s"], row["election_timeout_s"]) == (0.02, SHORT)
         figures = {name: float(hit and name in every and seed % every[name] == 0) for name in ("deposed", "silent")}
-        figures |= {"crash_hit": 1.0, "back_s": row["unavailable_s"]}
+        figures |= {"back_s": row["unavailable_s"]}
         result = fake.result(Trial(protocol="raft", seed=seed), row["unavailable_s"], figures=figures)
         rows.append(Row(key=str(len(rows)), point=point, code_version="", sitting=1, finished=0.0, result=result))
-    found, problem = conclusions.concluded(small.result_of(experiment.sweep, rows), experiment.conclude)
+    found, problem = conclusion_of(experiment.sweep, small.result_of(experiment.sweep, rows))
     assert problem is None
     return found
 
@@ -97,7 +97,7 @@ def test_cells_that_cannot_be_told_apart_are_not_chosen_between() -> None:
 
 def test_too_few_trials_choose_nothing() -> None:
     found = concluded(FORWARD, n=10)
-    assert recommended(found) == () and "This assumes round trips of 1 ms to 20 ms" in found.answer
+    assert recommended(found) == ()
 
 
 @pytest.mark.parametrize("outcome", ["deposed", "silent"])
@@ -108,16 +108,6 @@ def test_a_timeout_that_disturbs_the_cluster_on_one_link_is_ruled_out_however_fa
 def test_a_timeout_that_may_disturb_the_cluster_gives_way_to_one_that_did_not() -> None:
     found = concluded(FORWARD, deposed=25)
     assert small.leader(found) == {"election_timeout_s": MIDDLE} and recommended(found) == ()
-
-
-def test_the_share_of_live_trials_inside_the_simulated_band_is_counted() -> None:
-    simulated = trials(FORWARD)
-    inside, total = experiment.inside_band(pd.concat([simulated, trials(FORWARD, n=50, runtime="ray")]))
-    assert total == 12 * 50
-    assert 0.8 < inside / total < 0.97
-    inside, _ = experiment.inside_band(pd.concat([simulated, trials(REVERSED, n=50, runtime="ray")]))
-    assert inside / total < 0.5
-    assert experiment.inside_band(simulated) == (0, 0)
 
 
 def test_every_cell_can_be_run() -> None:
@@ -146,19 +136,18 @@ def test_the_script_answers_and_reports(tmp_path: Path) -> None:
         timeout=120,
         check=False,
     )
-    assert done.returncode == 0, done.stderr
+    assert done.returncode == 3, done.stderr  # ten trials cannot show a share below 2%
     lines = done.stdout.strip().splitlines()
     assert "bench ask election-timeout" in lines[-1]
     assert lines[-2] == "now break it: bench run raft --runtime sim --mutant vote-not-persisted"
     assert lines[-3] == f"report: {out / 'report.html'}"
-    (answer,) = (line for line in lines if "This assumes round trips of 1 ms" in line)
     result = SweepResult.load(out)
     frame = result.frame()
     assert len(frame) >= 2, "how many more depends on the machine"
     assert (frame["verdict"] == "valid").all()
     assert frame["leader_hit"].all()
     assert frame["detect_s"].notna().all()
-    assert answer in (out / "report.html").read_text()
+    assert experiment.sweep.stated[0] in (out / "report.html").read_text()
 
 
 @pytest.mark.long
@@ -186,21 +175,11 @@ def test_the_demo_with_a_small_budget(tmp_path: Path) -> None:
     assert (out / "report.html").stat().st_size < 5_000_000
 
 
-def test_the_distance_to_the_model_is_told_where_it_is_largest() -> None:
-    script = module()
-    rows = []
-    for timeout, factor in (((0.05, 0.1), 1.0), ((0.5, 1.0), 1.5)):
-        outages = script.model(3, 0.001, timeout)[:200] * factor
-        rows += [
-            {"runtime": "sim", "trial": "complete", "nodes": 3, "rtt_s": 0.001, "election_timeout_s": timeout}
-            | {"unavailable_s": value, "unavailable_censored": False}
-            for value in outages
-        ]
-    (sentence,) = script._against_model(pd.DataFrame(rows))
-    assert "closest at 3 nodes, 1 ms, 50-100 ms" in sentence
-    assert "farthest at 3 nodes, 1 ms, 500-1000 ms, 5" in sentence
-    assert "above the model" in sentence
-    assert script._against_model(pd.DataFrame(rows).iloc[:0]) == []
+def test_the_model_expects_an_outage_near_the_first_of_two_timeouts() -> None:
+    """The median of the smaller of two uniform draws lies 1 - sqrt(1/2) of the way through their range."""
+    (model,) = experiment.sweep.expected
+    outages = model.at({"nodes": 3, "rtt_s": 0.001, "election_timeout_s": (1.0, 2.0)})
+    assert np.median(outages) == pytest.approx(2 - 0.5**0.5, rel=0.03)
 
 
 def test_an_election_that_ends_after_the_load_is_measured_to_its_end() -> None:

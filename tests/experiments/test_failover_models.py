@@ -16,14 +16,12 @@ NAME = "replication-strategies/failover_models"
 HEAD = "system,setting,fault,trials,outage_s_median,lost_writes_total,stranded_mean\n"
 
 
-def test_the_conclusion_names_the_cells_that_differ(tmp_path: Path) -> None:
+def test_the_measurements_stand_beside_the_model_and_decide_whether_it_agrees(tmp_path: Path) -> None:
     (tmp_path / "cells.csv").write_text(HEAD + "mongodb,tuned,kill,5,2.3,0,0\nmongodb,tuned,pause,5,3,10,0\n")
     result = small.run(NAME, "system=mongodb", "setting=tuned", "fault=kill,pause", f"measured={tmp_path}")
-    found = small.concluded(NAME, result)
-    assert "in 1 of 2 cells" in found.answer
-    (told,) = found.details
-    assert told.startswith("MongoDB, tuned, paused: the model predicts an outage of 6.")
-    assert told.endswith("where the server had 3 s, and 0 lost writes per trial where the server had 2.")
+    assert "in 1 of 2 cells" in small.concluded(NAME, result).answer
+    real = {each.metric: [value for _, value in each.values] for each in result.description.expected}
+    assert real == {"outage_s": [2.3, 3], "lost": [0, 2]}
 
 
 @pytest.mark.parametrize(

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from types import SimpleNamespace
+
 import pandas as pd
 import pytest
 
@@ -31,7 +33,6 @@ def test_who_serves_when_three_of_five_followers_or_a_leader_and_another_are_dow
 
 def test_quorums_are_compared_in_the_same_regions() -> None:
     """A leader in Ireland that only one quorum happened to get would make that quorum look slow."""
-    same_regions = small.script(NAME).same_regions
-    far = pd.DataFrame({"phase2": [2, 2, 3], "region": ["OR", "EU", "OR"]})
-    assert list(same_regions(far)["region"]) == ["OR", "OR"]
-    assert len(same_regions(far[1:])) == 2
+    trials = pd.DataFrame({"phase2": [2, 2, 3], "leader": [1, 3, 1], "beside_s": [0.06, 0.15, 0.08]})
+    found = SimpleNamespace(trials=lambda **_: trials, require=lambda _: None)
+    assert "25%" in small.script(NAME).lead(found)

@@ -16,7 +16,9 @@ def test_local_writes_are_faster_than_a_single_leader_and_lose_some() -> None:
     assert lww.conflicts == pytest.approx(0.181, abs=0.05) and 0.05 < lww.lost < lww.conflicts
     assert single.conflicts == single.lost == 0
     assert lww.write_s < 0.005 and single.write_s == pytest.approx(0.1, rel=0.1)
-    assert "Nothing was lost with: single leader" in concluded(CONFLICTS, result).answer
+    concluded(CONFLICTS, result)
+    (formula,) = result.description.expected
+    assert [value for _, value in formula.values] == [pytest.approx(0.181, abs=0.001)]
 
 
 @pytest.mark.long

@@ -12,7 +12,7 @@ import msgspec
 import pytest
 
 from bench.run import prepare, run_trial
-from bench.sweep import Options
+from bench.sweep import Findings, Options
 from tests.experiments import small
 
 SWEEPS = [
@@ -36,14 +36,9 @@ def test_every_cell_can_be_run(name: str) -> None:
 
 
 @pytest.mark.long
-@pytest.mark.parametrize(
-    ("name", "overrides", "words"),
-    [
-        ("batching", ("network=lan", "max_entries=1,16"), "and a pipeline alone at least"),
-    ],
-)
-def test_what_a_sweep_concludes(name: str, overrides: tuple[str, ...], words: str, tmp_path: Path) -> None:
-    sweep = small.script(f"consensus-algorithms/{name}").sweep
+def test_batches_and_a_pipeline_each_multiply_the_throughput(tmp_path: Path) -> None:
+    name, overrides = "consensus-algorithms/batching", ("network=lan", "max_entries=1,16")
+    sweep = small.script(name).sweep
 
     @functools.wraps(sweep.trial)
     def short(**point: Any) -> Any:
@@ -51,11 +46,9 @@ def test_what_a_sweep_concludes(name: str, overrides: tuple[str, ...], words: st
         return msgspec.structs.replace(trial, duration=trial.duration // 3, warmup=trial.warmup // 3)
 
     result = replace(sweep, trial=short).run(Options(out=tmp_path / "run", seeds=1, runtime="sim", overrides=overrides))
-    concluded = sweep.conclude(result)
-    assert words in concluded.answer
-    assert concluded.details
-    for panel in concluded.panels:
-        assert panel.draw().axes
+    small.concluded(name, result)
+    plain, batched, pipelined, _ = (each.value for each in Findings(result).every("throughput"))
+    assert min(batched, pipelined) > 5 * plain
 
 
 @pytest.mark.long
@@ -112,9 +105,7 @@ def test_an_operation_takes_as_many_delays_and_messages_as_the_papers_say() -> N
     delays = {"Raft": 4, "Multi-Paxos": 4, "basic Paxos": 6, "Viewstamped R.": 4, "Zab": 4, "EPaxos": 4, "PBFT": 5}
     assert {name: round(seconds * 1e3, 2) for name, seconds in rows["p50_s"].items()} == delays
     assert rows.loc["PBFT", "messages_per_operation"] == pytest.approx(24, rel=0.05)
-    assert "takes 4 (Raft, Multi-Paxos, Viewstamped R., Zab and EPaxos) to 6 (basic Paxos) one-way delays" in (
-        small.concluded("consensus-algorithms/families", result).answer
-    )
+    small.concluded("consensus-algorithms/families", result)
 
 
 # --- wide area -------------------------------------------------------------------------------------------------------

@@ -64,15 +64,15 @@ def test_each_anomaly_occurs_and_vanishes_under_its_guarantee() -> None:
         "synchronous apply": {"stale", "own_missed", "no_prefix"},
         "primary": set(names),
     }
-    assert "With a causal token" in small.concluded(FOLLOWERS, result).answer
+    assert "causal token" in small.concluded(FOLLOWERS, result).answer
 
 
 @pytest.mark.long
 def test_replicas_add_capacity_nearness_and_availability() -> None:
     result = small.run(SCALING, "replicas=0,2", "write_share=0.01")
     df = result.complete()
-    assert df["capacity"].dropna().tolist() == pytest.approx([4950, 14_400], rel=0.1)
-    japan = df.groupby("placement")["read_s.JP"].median()
+    assert df["reads_ops_s"].dropna().tolist() == pytest.approx([4950, 14_400], rel=0.1)
+    japan = df.groupby("placement")["read_JP_s"].median()
     assert japan["no replica"] == pytest.approx(0.203, rel=0.1) and japan["replicas everywhere"] < 0.001
     served = df.groupby("route")["served"].median()
     assert served["primary"] == 0 and served["replicas"] == 1 and served["replicas with token"] < 1

@@ -3,18 +3,19 @@
 from __future__ import annotations
 
 import importlib.util
-import math
+import re
 import sys
 from pathlib import Path
 from typing import Any
 
-import pandas as pd
 import pytest
 
 from bench.errors import UsageError
 from bench.provenance import ROOT
 from bench.run import prepare
+from bench.sweep import Findings, Row
 from bench.sweep.scripts import discover
+from tests.bench.sweep import fake
 from tests.experiments import small
 
 SCRIPTS = [
@@ -43,56 +44,18 @@ def test_every_cell_can_be_run(path: Path) -> None:
             prepare(cell.trial("sim", 1))
 
 
-def rows(**served: dict[str, int]) -> pd.DataFrame:
-    """Trials of 100 operations, of which so many were served, by system and shape."""
-    return pd.DataFrame(
-        [
-            {
-                "system": system,
-                "shape": shape,
-                "trial": "complete",
-                "runtime": "sim",
-                "cell": 0,
-                "seed": seed,
-                "served": ok / 100,
-                "holds.register": "invalid" if system == "one" and shape != "none" else "valid",
-            }
-            for system, by_shape in served.items()
-            for shape, ok in by_shape.items()
-            for seed in (1, 2, 3)
-        ]
-    )
-
-
-class Frame:
-    """What ``conclude`` asks of a result."""
-
-    def __init__(self, df: pd.DataFrame) -> None:
-        self.df = df
-
-    def frame(self) -> pd.DataFrame:
-        return self.df
-
-
-def test_the_worst_shape_and_who_is_right_follow_the_data() -> None:
-    shapes = script(ROOT / "experiments" / "consistency-models" / "partition_shapes.py")
-    df = rows(raft={"none": 100, "isolate": 40}, one={"none": 99, "isolate": 98, "halves": 70})
-    said = shapes.conclude(Frame(df))
-    assert "the leaderless store (ONE) serves the most operations (70%)" in said.answer
-    worst = [(row.setting, row.metrics[1].text, row.metrics[2].text) for row in said.table.rows]
-    assert worst == [("Raft", "isolate", "40%"), ("leaderless, ONE", "halves", "70%")]
-    assert "3 of 9 histories linearizable" in said.details[1]
-    tables = dict(shapes.tables(df.assign(right=df["holds.register"] == "valid")))
-    served = tables["operations served [%]"]
-    assert served[0][:2] == pytest.approx([100.0, 40.0])
-    assert math.isnan(served[0][-1])  # no trial: an empty cell, not a zero
-    figure = said.panels[0].draw()
-    assert next(text.get_text() for text in figure.axes[0].get_yticklabels()) == "Raft"
-
-
-def test_nothing_complete_is_said() -> None:
-    shapes = script(ROOT / "experiments" / "consistency-models" / "partition_shapes.py")
-    assert shapes.conclude(Frame(rows(raft={"none": 1}).assign(trial="void"))).answer == "No trial was complete."
+def test_each_system_is_judged_by_its_worst_shape() -> None:
+    shapes = small.script("consistency-models/partition_shapes")
+    served = {"raft": (1.0, 0.4, 0.6), "abd": (1.0, 0.8, 0.5), "one": (0.99, 0.98, 0.7)}
+    rows = []
+    for system, shares in served.items():
+        for shape, share in zip(("none", "isolate", "halves"), shares, strict=True):
+            point = {"system": system, "shape": shape}
+            verdict = "invalid" if system == "one" and shape != "none" else "valid"
+            result = fake.result(shapes.trial(**point), figures={"served": share}, measured={"register": verdict})
+            rows.append(Row(key=str(len(rows)), point=point, code_version="", sitting=1, finished=0.0, result=result))
+    said = shapes.lead(Findings(small.result_of(shapes.sweep, rows)))
+    assert re.findall(r"\d+", said) == ["40", "50", "70", "2", "3"]
 
 
 @pytest.mark.long
@@ -111,15 +74,13 @@ def test_quorums_that_are_none_are_named() -> None:
 
 
 def test_replicas_that_never_become_equal_are_told_of() -> None:
-    result = small.run("replication-strategies/repair", "repairs=none", "after_s=0")
-    answer = small.concluded("replication-strategies/repair", result).answer
-    assert answer == "No setting made replicas equal every time."
+    found = small.findings("replication-strategies/repair", "repairs=none,hints", "after_s=0")
+    assert [each.value for each in found.every("diverged")] == [1, 0]
 
 
-def test_quorums_of_one_kind_are_compared_with_nothing() -> None:
-    result = small.run("replication-strategies/quorum_sizes", "quorums=3/1/1")
-    answer = small.concluded("replication-strategies/quorum_sizes", result).answer
-    assert answer.startswith("With R + W <= N ") and answer.endswith("there is nothing to compare.")
+def test_a_quorum_of_one_is_unavailable_only_if_all_replicas_are_down() -> None:
+    found = small.findings("replication-strategies/quorum_sizes", "quorums=3/1/1")
+    assert found.of("unavailable_share").value == pytest.approx(0.1**3)
 
 
 @pytest.mark.long
@@ -128,9 +89,7 @@ def test_what_a_clock_loses_is_said_of_each() -> None:
     result = small.run("distributed-time/lww_clock_skew", "scheme=register, lww,register, lamport", "skew_s=1")
     lost = result.frame().set_index("scheme")["lost_writes.at_once"]
     assert lost["register, lww"] > 2 * lost["register, lamport"]
-    table = small.concluded("distributed-time/lww_clock_skew", result).table
-    assert table is not None and [row.setting for row in table.rows] == ["register, lww", "register, lamport"]
+    small.concluded("distributed-time/lww_clock_skew", result)
     waited = small.run("distributed-time/lww_clock_skew", "scheme=register, commit wait", "skew_s=0.05")
     assert set(waited.frame()["holds.register"]) == {"valid"}
-    answer = small.concluded("distributed-time/lww_clock_skew", waited).answer
-    assert answer.startswith("With commit wait 0.0% of reads were stale")
+    assert waited.frame()["stale_reads"].sum() == 0

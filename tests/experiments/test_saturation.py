@@ -9,7 +9,7 @@ import pytest
 
 from bench import make_trial, run_trial
 from bench.sweep import Options
-from tests.experiments.small import script
+from tests.experiments.small import concluded, script
 
 experiment = script("consensus-algorithms/saturation")
 
@@ -19,9 +19,9 @@ def test_batching_carries_more_than_a_leader_could_without_it(tmp_path: Path) ->
     result = experiment.sweep.run(Options(seeds=1, overrides=["nodes=3"], out=tmp_path, jobs=1, plain=True))
     (capacity,) = result.judged.frame()["capacity_ops_s"]
     assert 3 < capacity / experiment.unbatched(3) < 4
-    conclusion = experiment.conclude(result)
-    assert f"{capacity / experiment.unbatched(3):.1f} times the 6,667" in conclusion.answer
-    assert len(conclusion.panels) == 1
+    conclusion = concluded("consensus-algorithms/saturation", result)
+    assert f"{capacity / experiment.unbatched(3):.1f} times" in conclusion.answer
+    assert conclusion.panels
 
 
 def test_the_models_end_where_they_saturate_and_agree_when_nothing_waits() -> None:
@@ -38,3 +38,4 @@ def test_a_message_costs_what_the_model_says_at_low_load() -> None:
     result = run_trial(trial).result
     assert result.verdict == "valid"
     assert result.latency_s.p50 == pytest.approx(float(np.median(experiment.together(3, 500.0))), rel=0.05)
+    assert experiment.measure(result, None)["over_batched"] == pytest.approx(1, rel=0.05)

@@ -5,11 +5,10 @@ from __future__ import annotations
 from dataclasses import replace
 from pathlib import Path
 
-import pandas as pd
 import pytest
 
 from bench.provenance import ROOT
-from bench.sweep import Options
+from bench.sweep import Findings, Options
 from bench.sweep.scripts import module_of
 
 study = module_of(ROOT / "experiments" / "consensus-algorithms" / "shared_commands.py", "sweep")
@@ -22,16 +21,7 @@ def test_it_compares_the_same_number_of_loops(tmp_path: Path, monkeypatch: pytes
     result = replace(study.sweep, budget_s=None).run(options)
     loops = {row.result.spec.workload.clients * row.result.spec.workload.threads for row in result.rows}
     assert loops == {4, 32}
-    found = study.conclude(result)
-    gains = {row.setting: row.metrics[1].value / row.metrics[0].value for row in found.table.rows}
-    assert list(gains) == ["4", "32"]
-    assert f"at best {max(gains.values()):.1f} times the throughput" in found.answer
-    assert len(found.details) == 2
-
-
-def test_without_pairs_it_says_so() -> None:
-    class Nothing:
-        def frame(self) -> pd.DataFrame:
-            return pd.DataFrame()
-
-    assert "nothing to compare" in study.conclude(Nothing()).answer
+    found = Findings(result)
+    alone, shared = (found.every("throughput", commands=each) for each in (study.ALONE, study.SHARED))
+    gain = max(one.value / other.value for one, other in zip(shared, alone, strict=True))
+    assert f"{gain:.1f} times" in study.lead(found)

@@ -18,9 +18,9 @@ def test_only_a_setting_that_promises_no_loss_and_survives_a_replica_is_chosen()
 def test_a_timeout_that_few_trials_survive_by_luck_is_not_named() -> None:
     result = small.run(TIMEOUT, "part=timeout", "system=redis", "timeout_s=5,20,30", "fault=silent,pause")
     assert result.complete().query("fault == 'pause'")["deposed"].tolist() == [1, 0, 0]
-    assert "is 30 s with Redis Sentinel;" in small.concluded(TIMEOUT, result).answer
+    assert "30 s with Redis Sentinel" in small.concluded(TIMEOUT, result).answer
 
 
 def test_the_limit_on_lag_blocks_a_failover() -> None:
-    result = small.run(TIMEOUT, "part=lag", "lag_s=10")
-    assert "blocked 1 of 2 failovers" in small.concluded(TIMEOUT, result).answer
+    found = small.findings(TIMEOUT, "part=lag", "lag_s=10")
+    assert [found.of("deposed", max_lag_mb=each).value for each in (1.0, 16.0)] == [0, 1]
