@@ -6,6 +6,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from ..report.sentences.conclusions import concluded, failure_of
+from ..results.answer import sentences
 from ..results.files import warn_once
 from ..results.result import Conclusion, SweepResult
 from ..summary.parts import makes_a_choice
@@ -43,6 +44,14 @@ def _led(sentence: str, conclusion: Conclusion, sweep: Sweep, result: SweepResul
     if described.want != sweep.want or (described.decide and not sweep.decide):
         return replace(conclusion, details=(sentence, *conclusion.details))
     if makes_a_choice(result):
-        return replace(conclusion, answer=f"{sentence}\n{conclusion.answer}")
+        return _before_choice(sentence, conclusion)
     details = (*conclusion.answer.splitlines(), *conclusion.details)
     return replace(conclusion, answer=sentence, details=details, ruling=None)
+
+
+def _before_choice(sentence: str, conclusion: Conclusion) -> Conclusion:
+    """The script's sentence has compared the settings, so only the verdict of a single choice follows it."""
+    if conclusion.ruling is None or len(conclusion.ruling.decisions) != 1:
+        return replace(conclusion, answer=f"{sentence}\n{conclusion.answer}")
+    verdict, *reasons = sentences(conclusion.answer)
+    return replace(conclusion, answer=f"{sentence}\n{verdict}", details=(*reasons, *conclusion.details))

@@ -223,6 +223,7 @@ sweep = Sweep(
     stated=[
         "A loss is the share of trials that lost records when one broker failed, and refusals are the share of the "
         "writes that failed while it was down.",
+        "To survive a power loss, flush every record.",
     ],
     biases=(
         "Every crash is one of the host, and loses up to 30 s of unflushed records. A crash of Kafka's process alone "

@@ -11,6 +11,7 @@ from bench.errors import UsageError
 from bench.refresh.pages import Includes
 from bench.report.pages.first_screen import Opening, opening
 from bench.report.render import kept_in, render
+from bench.results.answer import sentences
 from bench.sweep import Conclusion, Findings, Model, Options, Part, Sweep, SweepResult, execute, summarize
 from bench.sweep.concluding import conclusion_of
 from tests.experiments.small import run as run_script
@@ -112,6 +113,21 @@ def test_a_published_result_has_the_table_of_each_part(tmp_path: Path, monkeypat
 def test_a_condition_that_changes_no_fault_is_not_spelled_as_one() -> None:
     result = run_script("distributed-transactions/saga_broker", "style=events", "broker_s=0,0.004")
     assert [group.fault_axes for group in summarize(result).groups] == [(), ()]
+
+
+def test_only_the_verdict_of_a_choice_follows_the_sentence_and_the_details_keep_the_rest(tmp_path: Path) -> None:
+    grid = {"part": ["size"], "servers": [3, 5, 9]}
+    plain = Sweep("mesh", "Which size?", grid, compute=cost, seeds=5, choose=["servers"], want="links >= 5, then links")
+    result, alone, _ = run(tmp_path, sweep=plain)
+    verdict, *reasons = sentences(alone.answer)
+    led, _ = conclusion_of(replace(plain, lead=lambda _: "Own."), result)
+    assert led.answer.splitlines() == ["Own.", verdict] and led.ruling == alone.ruling
+    assert reasons and set(reasons) <= set(led.details)
+
+
+def test_the_invitation_is_the_last_line_of_the_terminal(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    assert execute(replace(SWEEP, invitation="try this"), Options(jobs=1, out=tmp_path), "mesh.py", None) == 0
+    assert capsys.readouterr().out.splitlines()[-1] == "try this"
 
 
 def test_a_sentence_that_fails_keeps_the_trials(tmp_path: Path) -> None:
