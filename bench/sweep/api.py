@@ -108,8 +108,8 @@ class Sweep:
         titles: maps a metric of the script to what tables and sentences call it.
         shares: the script's metrics that are a share of bad cases. Like a harm, each is taken over all trials.
         maximised: the script's metrics of which more is better. Those whose names end in ``_ops_s`` always are.
-        lead: returns the sentence with which the answer begins, given the :class:`Findings`. The verdict of a choice
-            follows it, and the sweep's other sentences move to the report's details.
+        lead: returns the sentence with which the answer begins, given the :class:`Findings`. A choice and its caveats
+            follow it, and the sweep's other sentences move to the report's details.
         expected: the values of papers and formulas. Each :class:`Model` stands beside its metric in tables and plots.
         invitation: what to try next. The terminal shows it after the path of the report.
     """

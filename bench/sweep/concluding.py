@@ -6,9 +6,11 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from ..report.sentences.conclusions import concluded, failure_of
+from ..report.sentences.recommendation import recommendation
 from ..results.answer import sentences
 from ..results.files import warn_once
 from ..results.result import Conclusion, SweepResult
+from ..summary import summarize
 from ..summary.parts import makes_a_choice
 from .findings import Findings, NotShown
 from .plots import script_panels
@@ -44,14 +46,8 @@ def _led(sentence: str, conclusion: Conclusion, sweep: Sweep, result: SweepResul
     if described.want != sweep.want or (described.decide and not sweep.decide):
         return replace(conclusion, details=(sentence, *conclusion.details))
     if makes_a_choice(result):
-        return _before_choice(sentence, conclusion)
+        choice = recommendation(summarize(result), briefly=True)
+        rest = [each for each in sentences(conclusion.answer) if each not in choice]
+        return replace(conclusion, answer=f"{sentence}\n{choice}", details=(*rest, *conclusion.details))
     details = (*conclusion.answer.splitlines(), *conclusion.details)
     return replace(conclusion, answer=sentence, details=details, ruling=None)
-
-
-def _before_choice(sentence: str, conclusion: Conclusion) -> Conclusion:
-    """The script's sentence has compared the settings, so only the verdict of a single choice follows it."""
-    if conclusion.ruling is None or len(conclusion.ruling.decisions) != 1:
-        return replace(conclusion, answer=f"{sentence}\n{conclusion.answer}")
-    verdict, *reasons = sentences(conclusion.answer)
-    return replace(conclusion, answer=f"{sentence}\n{verdict}", details=(*reasons, *conclusion.details))

@@ -135,7 +135,7 @@ def metric_cell(measure: Measure, group: Group) -> Cell:
         return Cell("too few operations", look="faint")
     if found is None:
         return _MISSING if measure.harm else Cell("-", look="faint")
-    counts_bad_cases = measure.built_in == UNSERVED or measure.harm or measure.pooled
+    counts_bad_cases = measure.built_in == UNSERVED or measure.harm or (measure.pooled and not measure.maximise)
     bad = math.isinf(found.worst) or (found.value > 0 and counts_bad_cases)
     text, below = estimate_text(measure, found), interval_text(measure, found)
     if measure.harm and measure.name in _may_hide(group):

@@ -16,6 +16,8 @@ from ..sentences.setup import asked, family_of, faults_text, network_parts
 from ..tables import model
 
 MOST_PLACEMENTS = 3
+LONGEST_FAULTS = 100
+"""Characters."""
 
 
 def offered(load: Workload) -> str:
@@ -50,6 +52,12 @@ def _links(trial: Trial) -> str:
     return "reliable links" * bool(trial.network.reliable and trial.network.loss)
 
 
+def _faults(trial: Trial) -> str:
+    """The report has a schedule that is too long for this line."""
+    text = faults_text(trial).removeprefix("none")
+    return text if len(text) <= LONGEST_FAULTS else plural(len(trial.faults), "scheduled fault") * bool(trial.faults)
+
+
 def _keys(trial: Trial) -> str:
     family = family_of(trial)
     return plural(trial.workload.keys, "key") * (family is None or family.opinions is None or family.kind == "register")
@@ -64,7 +72,7 @@ CONDITIONS: tuple[tuple[Collection[str], Callable[[Trial], str]], ...] = (
     (("--keys",), _keys),
     (("--distribution",), lambda trial: trial.workload.distribution.removeprefix("uniform")),
     (("--duration",), lambda trial: f"{round(trial.duration / 1e9, 2):g} s of load"),
-    (("--fault", "--nemesis"), lambda trial: faults_text(trial).removeprefix("none")),
+    (("--fault", "--nemesis"), _faults),
 )
 """Each condition in words, with the options by which a user gives it."""
 

@@ -54,14 +54,17 @@ def hindered(result: SweepResult) -> list[str]:
     return [f"In {len(reasons):,} of {plural(len(result.rows), 'trial')}, {reasons[0]}."] if reasons else []
 
 
-def harmed(result: SweepResult) -> list[str]:
-    """Sentences on the trials that did harm, and on those in which no safety property was checked; empty for none."""
+def harmed(result: SweepResult, most: int = NAMED) -> list[str]:
+    """Sentences on the trials that did harm, and on those in which no safety property was checked; empty for none.
+
+    So many of the affected cells are named.
+    """
     found = Harmed.of(row.result for row in result.rows)
     sentences = []
     if found.harmful:
         names, points = _labels(result), [row.point for row in result.rows if row.result.harmful]
         cells = [name for name, point in zip(names, result.description.points, strict=True) if point in points]
-        where = "; ".join(cells[:NAMED]) + (f" and {len(cells) - NAMED} more" if len(cells) > NAMED else "")
+        where = "; ".join(cells[:most]) + (f" and {len(cells) - most} more" if len(cells) > most else "")
         if len(cells) == len(names):
             where = "every cell"
         sentences.append(f"There was {found.text()}." + (f" Affected: {where}." if len(names) > 1 and cells else ""))

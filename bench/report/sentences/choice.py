@@ -50,12 +50,16 @@ PATIENCE = ("election_timeout", "failover_timeout", "threshold", "session", "lea
 _WORSE = {"shorter": "longer", "lower": "higher", "higher": "lower"}
 
 
-def choice_text(summary: Summary, stated: Stated) -> str:
-    """The choice that the user asked for. Its first words say whether it is decided, equal or undecided."""
+def choice_text(summary: Summary, stated: Stated, *, briefly: bool = False) -> str:
+    """The choice that the user asked for. Its first words say whether it is decided, equal or undecided.
+
+    ``briefly`` leaves out the comparisons with the other settings, and keeps all that qualifies the choice.
+    """
     if len(summary.decisions) > 1:
         return _by_condition(summary, stated)
     (only,) = summary.decisions
-    said = [*_verdict(only, summary, stated), *_others(only, summary, stated), *_simulated(only, summary)]
+    said = _in_short(only, summary, stated) if briefly else _verdict(only, summary, stated)
+    said += [*([] if briefly else _others(only, summary, stated)), *_simulated(only, summary)]
     return " ".join([*said, *_caveats([only], summary, stated), *_risk([only], summary, stated)])
 
 

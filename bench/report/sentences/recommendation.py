@@ -33,23 +33,23 @@ SENTENCES = 3
 NO_TREND = "No two cells that can be compared differ in only one axis. See the table."
 
 
-def recommendation(summary: Summary) -> str:
-    """The answer of a sweep, in one line per paragraph."""
+def recommendation(summary: Summary, *, briefly: bool = False) -> str:
+    """The answer of a sweep, in one line per paragraph. ``briefly``: a script's sentence has compared the settings."""
     cells, summary = summary.leading, summary.answering
-    said = [*_answer(summary), *unresolved.sentences(summary), *reservations(cells, summary.command)]
+    said = [*_answer(summary, briefly), *unresolved.sentences(summary), *reservations(cells, summary.command)]
     last = "" if summary.choice_first else undecided_line(summary)
     return "\n".join(filter(None, [" ".join(said).replace(" \n", "\n"), last]))
 
 
-def _answer(summary: Summary) -> list[str]:
+def _answer(summary: Summary, briefly: bool) -> list[str]:
     groups, stated = summary.leading, Stated()
     if not groups:
         return ["No trial was complete."]
     if len(groups) == 1 and summary.form is None and len(summary.decisions) < 2:
         return [_alone(groups[0], summary)]
     if summary.choice_first:
-        choice = _where_met(summary, stated) if summary.form is None else choice_text(summary, stated)
-        said = [choice, *further_effects(summary, stated, SENTENCES - len(sentences(choice)))]
+        choice = _where_met(summary, stated) if summary.form is None else choice_text(summary, stated, briefly=briefly)
+        said = [choice, *further_effects(summary, stated, 0 if briefly else SENTENCES - len(sentences(choice)))]
     else:
         # The choice is worded last, because it leaves out the numbers that the effects have given.
         chooses = bool(short_choice(summary, Stated()) or undecided_line(summary))

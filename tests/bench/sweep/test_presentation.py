@@ -11,10 +11,12 @@ from bench.errors import UsageError
 from bench.refresh.pages import Includes
 from bench.report.pages.first_screen import Opening, opening
 from bench.report.render import kept_in, render
+from bench.report.sentences.choice import untried
 from bench.results.answer import sentences
 from bench.sweep import Conclusion, Findings, Model, Options, Part, Sweep, SweepResult, execute, summarize
 from bench.sweep.concluding import conclusion_of
 from tests.experiments.small import run as run_script
+from tests.experiments.small import script
 
 
 def cost(part: str, seed: int, servers: int = 1, delay_s: float = 0.0) -> dict[str, float]:
@@ -102,8 +104,8 @@ def test_a_goal_of_the_command_line_comes_before_the_sentence_of_the_script(tmp_
 
 def test_a_published_result_has_the_table_of_each_part(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
-    (script := tmp_path / "mesh.py").write_text("sweep = None")
-    assert execute(SWEEP, Options(jobs=1, publish=""), "mesh.py", script) == 0
+    (file := tmp_path / "mesh.py").write_text("sweep = None")
+    assert execute(SWEEP, Options(jobs=1, publish=""), "mesh.py", file) == 0
     pages = Includes(tmp_path, tmp_path / "README.md")
     assert all(row in pages.table("mesh") for row in ("| 9 | 36 | 40.5 |", "| 20 ms | 40.0 ms |"))
     only = pages.table("mesh", ["round trip"])
@@ -123,6 +125,13 @@ def test_only_the_verdict_of_a_choice_follows_the_sentence_and_the_details_keep_
     led, _ = conclusion_of(replace(plain, lead=lambda _: "Own."), result)
     assert led.answer.splitlines() == ["Own.", verdict] and led.ruling == alone.ruling
     assert reasons and set(reasons) <= set(led.details)
+
+
+def test_the_caveats_of_a_choice_stay_beside_the_sentence() -> None:
+    name = "exactly-once/transaction_length"
+    result = run_script(name, "records=10,1000", "delay_s=5ms")
+    (caveat,) = untried(summarize(result).answering)
+    assert caveat in conclusion_of(replace(script(name).sweep, lead=lambda _: "Own."), result)[0].answer
 
 
 def test_the_invitation_is_the_last_line_of_the_terminal(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
