@@ -14,8 +14,7 @@ from typing import Any
 from bench.errors import UsageError
 from bench.network import Constant, Network
 from bench.runtime.sim.world import World
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.panels import lines, tables, unfolded
+from bench.sweep import Sweep
 from bench.trial import ServiceTimes
 from protocols.membership.heartbeat import DetectorConfig
 from protocols.membership.swim import SwimConfig
@@ -37,8 +36,6 @@ REBUILD_S, PIECE_S = 1.0, 0.05
 LOADS = (0.4, 0.5, 0.6, 0.65, 0.7, 0.75, 0.8, 0.85, 0.9)
 NETWORK_S = 0.0005
 LOOK_S = 0.05
-SHOWN = 0.8
-"""The load at which suspicions are drawn over time."""
 
 
 def expected_threshold(timeout_s: float, period_s: float = 0.1, piece_s: float = PIECE_S) -> float:
@@ -95,7 +92,7 @@ def run(detector: str, load: float, seed: int) -> dict[str, float | None]:
     """One cluster for 20 s, a crash at 4 s, and what came of it.
 
     ``struck`` live workers were suspected after the crash. ``work`` is how often the shards of the one that crashed
-    were taken over. ``wrong.7`` suspicions were wrong in the seventh second, on average.
+    were taken over.
     """
     variant = DETECTORS[detector]
     apart = variant.apart
@@ -115,13 +112,10 @@ def run(detector: str, load: float, seed: int) -> dict[str, float | None]:
     for machine in world.machines.values():
         world.boot(machine)
     struck: set[str] = set()
-    wrong: dict[int, list[int]] = {}
 
     def look() -> None:
-        now = wronged(world)
-        wrong.setdefault(world.now // SECOND + 1, []).append(len(now))
         if world.now >= CRASH_S * SECOND:
-            struck.update(now)
+            struck.update(wronged(world))
 
     for step in range(round(END_S / LOOK_S)):
         world.at(round(step * LOOK_S * SECOND), look)
@@ -141,7 +135,6 @@ def run(detector: str, load: float, seed: int) -> dict[str, float | None]:
         "answered": len(answered) / len(sent),
         "answer_p99_s": answered[int(0.99 * len(answered))] if answered else None,
         "noticed_s": (noticed[0] / SECOND - CRASH_S) if noticed else None,
-        **{f"wrong.{second}": sum(counts) / len(counts) for second, counts in wrong.items()},
     }
 
 
@@ -153,28 +146,6 @@ def _deemed(world: World) -> list[tuple[int, bool]]:
         for mark in world.marks
         if mark.fields.get("subject") in victims and mark.at >= CRASH_S * SECOND
     ]
-
-
-# --- what follows ----------------------------------------------------------------------------------------------------
-
-
-def conclude(result: SweepResult, shown: float = SHOWN) -> Conclusion:
-    """The work that a crash causes, and the wrong suspicions over time at the load that is ``shown``."""
-    df = result.complete()
-    chosen = df[df["load"] == shown]
-    df = df.assign(share=[f"{100 * load:g}%" for load in df["load"]])
-    needless = {"needless shard takeovers per needed one": lambda rows: max(0.0, rows["work"].mean() - 1)}
-    label = "CPU load before the crash"
-    panels = [tables(df, "detector", "share", needless, title="Work that one crash causes", x_label=label, harm=True)]
-    if len(chosen):
-        names = [str(second) for second in range(1, 1 + round(END_S)) if f"wrong.{second}" in df]
-        long = unfolded(chosen, ["wrong"], "second", names)
-        panels.append(
-            lines(long.assign(second=long["second"].astype(int)), "second", "wrong", by="detector", mean=True,
-                  title=f"Suspicions of live workers, at a load of {shown:.0%}", y_label="wrong suspicions at a time",
-                  x_label=f"time [s], crash at {CRASH_S:g} s")
-        )  # fmt: skip
-    return Conclusion(answer="", panels=panels)
 
 
 def known(detector: str, load: float) -> bool:
@@ -193,7 +164,10 @@ sweep = Sweep(
     compute=run,
     seeds=5,
     metric="work",
-    conclude=conclude,
+    plots=[
+        {"kind": "heat", "x": "load", "by": "detector", "y": metric, "x_label": "CPU load before the crash"}
+        for metric in ("work", "struck")
+    ],
     choose=("detector",),
     want="work <= 2, then noticed_s",
     show=("struck",),

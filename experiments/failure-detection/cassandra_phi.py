@@ -12,13 +12,11 @@ from statistics import fmean
 from bench.faults.spec import Pause
 from bench.metrics.detection import DEEMED_DOWN
 from bench.network import Constant, Network
-from bench.results.answer import shown
-from bench.sweep import Conclusion, Sweep, SweepResult, side_by_side
-from bench.sweep.side_by_side import Plotted
+from bench.sweep import Findings, Sweep
 from bench.systems.registry import description_of
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
-from bench.units import listed, nanoseconds
+from bench.units import nanoseconds
 from bench.workload.spec import Workload
 
 MISSING = description_of("cassandra").missing()
@@ -27,7 +25,6 @@ HISTORY_S, BETWEEN_S = 25.0, 6.0
 """Seconds of heartbeats before the first pause, and between two pauses."""
 PAUSES = 3
 VICTIM, OBSERVERS = "n3", ("n1", "n2")
-CONVICTIONS = [f"pause_{number + 1}_{observer}_s" for number in range(PAUSES) for observer in OBSERVERS]
 
 
 def trial(system: str, phi: float) -> Trial:
@@ -46,7 +43,7 @@ def trial(system: str, phi: float) -> Trial:
 
 
 def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
-    """The time from each pause until each observer marked the server down."""
+    """The mean time from a pause until an observer marked the server down, and how often one never did."""
     marks = [mark for mark in record.marks if mark.name == DEEMED_DOWN and mark.fields["subject"] == VICTIM]
     delays: list[float | None] = []
     for fault in record.faults:
@@ -54,29 +51,15 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
         first = {mark.node: (mark.at - fault.start) / 1e9 for mark in reversed(during)}
         delays += [first.get(observer) for observer in OBSERVERS]
     seen = [each for each in delays if each is not None]
-    return {
-        **dict.fromkeys(CONVICTIONS),
-        **dict(zip(CONVICTIONS, delays, strict=False)),
-        "marked_down_s": fmean(seen) if seen else None,
-        "missed": float(len(delays) - len(seen)),
-    }
+    return {"marked_down_s": fmean(seen) if seen else None, "missed": float(len(delays) - len(seen))}
 
 
-def conclude(result: SweepResult) -> Conclusion:
-    """The mean in each world, at the threshold nearest to Cassandra's default."""
-    frame = side_by_side.with_worlds(result, {"cassandra": "Cassandra"})
-    if frame.empty or frame["marked_down_s"].isna().all():
-        return Conclusion(answer="No server was marked down.")
-    phi = min(frame["phi"], key=lambda value: abs(value - 8))
-    means = frame[frame["phi"] == phi].groupby("world", sort=False)["marked_down_s"].mean().dropna()
-    times = [f"{shown(took, 's')} ({world})" for world, took in means.items()]
-    missed = int(frame["missed"].sum())
-    metrics = [Plotted(CONVICTIONS, "time until marked down [s]")]
-    return Conclusion(
-        answer=f"At a threshold of {phi:g}, a silent server is marked down after {listed(times)}."
-        + f" Observers missed a pause {missed} times, which the means leave out." * bool(missed),
-        table=side_by_side.table(frame, "phi", "marked down at threshold", "marked_down_s", "s"),
-        panels=[side_by_side.panel(frame, "phi", "phi_convict_threshold", metrics, title="Detection time")],
+def lead(found: Findings) -> str:
+    """The time in each world, at Cassandra's default threshold."""
+    simulated, live = (found.of("marked_down_s", system="heartbeat", phi=8.0, runtime=each) for each in ("sim", "ray"))
+    return (
+        f"At a threshold of 8, a silent server is marked down after {simulated} in the simulator, {live} on our actors "
+        f"and {found.of('marked_down_s', system='cassandra', phi=8.0)} in Cassandra."
     )
 
 
@@ -90,7 +73,10 @@ sweep = Sweep(
     live=1,
     enough=lambda system, phi: None if system == "heartbeat" else 0,
     metric="marked_down_s",
-    conclude=conclude,
+    show=["marked_down_s", "missed"],
+    titles={"marked_down_s": "time until marked down", "missed": "pauses that an observer missed"},
+    lead=lead,
+    plots=[{"kind": "bar", "x": "phi", "y": "marked_down_s", "x_label": "phi_convict_threshold"}],
     axes={
         "system": "The implementation: heartbeat is ours, and cassandra is the real server, which must be installed "
         "and only runs live.",

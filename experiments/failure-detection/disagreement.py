@@ -11,18 +11,12 @@ from typing import TYPE_CHECKING, Any
 from bench.faults.spec import Byzantine, Crash
 from bench.metrics.detection import disagreement
 from bench.network import Lognormal, Network
-from bench.results.answer import shown
-from bench.sweep import Conclusion, Panel, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.subsets import one_world
+from bench.sweep import Findings, Sweep
 from bench.trial import Result, Trial
 from bench.units import listed, nanoseconds
 from bench.workload.spec import Workload
 
 if TYPE_CHECKING:
-    import pandas as pd
-    from matplotlib.figure import Figure
-
     from bench.trial.record import RunRecord
 
 SYSTEMS: dict[str, tuple[str, dict[str, Any]]] = {
@@ -70,55 +64,13 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     return {**disagreement(record, result.nodes)}
 
 
-def conclude(result: SweepResult) -> Conclusion:
-    """Medians of both times."""
-    df = result.complete()
-    if df.empty:
-        return Conclusion(answer="No trial was complete.")
-    df = one_world(df)
-    medians = df.groupby(["lie", "system"], sort=False)[[DISAGREED, WRONG]].median()
-    lies = list(df["lie"].unique())
-    differ = [f"{shown(took, 's')} with {system}" for system, took in medians[DISAGREED][lies[0]].items()]
-    when = "After a crash" if not LIES[lies[0]] else f"If a member claims that {lies[0]}"
-    answer = f"{when}, member lists differ for {listed(differ)}."
-    if (lying := [lie for lie in lies if LIES[lie]]) and not LIES[lies[0]]:
-        answer += (
-            f" If a member also lies for {LIES_FOR_S:g} s, some list is wrong for at least "
-            f"{shown(medians.loc[lying, WRONG].min(), 's')} with each of them."
-        )
-    columns = {"member lists differ for": statistic(DISAGREED, "s"), "some list is wrong for": statistic(WRONG, "s")}
-    table = compared(df, ["lie", "system"], columns)
-    return Conclusion(answer=answer, table=table, panels=[panel(df)])
-
-
-def panel(df: pd.DataFrame) -> Panel:
-    """Both times, by who is asked and what the liar says."""
-
-    def draw() -> Figure:
-        from bench.report.drawings.theme import INK
-        from bench.report.plots import dots
-
-        rows = []
-        for lie in [lie for lie in LIES if lie in set(df["lie"])]:
-            for system in [system for system in SYSTEMS if system in set(df["system"])]:
-                here = df[(df["system"] == system) & (df["lie"] == lie)]
-                rows.append((f"{lie}: {system}", [float(v) for v in here[DISAGREED]], [float(v) for v in here[WRONG]]))
-        names = ("member lists differ", "some list is wrong")
-        figure = dots(rows, x_label=f"total time in a trial of {LOAD_S:g} s [s]", names=names)
-        axes = figure.axes[0]
-        axes.set_xscale("log")
-        axes.set_xlim(0.001, LOAD_S)
-        ticks = [0.001, 0.01, 0.1, 1, 10]
-        axes.set_xticks(ticks, [f"{tick:g}" for tick in ticks])
-        for after in range(df["system"].nunique(), len(rows), df["system"].nunique()):
-            axes.axhline(after - 0.5, color=INK, linewidth=0.8)
-        return figure
-
-    return Panel(
-        title="For how long lists of members differ, and for how long at least one is wrong",
-        caption="One of ten members dies; later one lies for 5 s. Medians over trials with their 95% intervals. Only "
-        "members that are up and do not lie are asked.",
-        draw=draw,
+def lead(found: Findings) -> str:
+    """For how long lists differ after a crash, and for how long a liar keeps one wrong."""
+    differ = [f"{each} with {each.at('system')}" for each in found.every(DISAGREED, lie="nobody lies")]
+    wrong = min(found.every(WRONG, lie=[lie for lie in LIES if LIES[lie]]))
+    return (
+        f"After a crash, member lists differ for {listed(differ)}, and if a member also lies for {LIES_FOR_S:g} s, "
+        f"some list is wrong for at least {wrong} with each of them."
     )
 
 
@@ -130,7 +82,19 @@ sweep = Sweep(
     measure=measure,
     seeds=20,
     metric=DISAGREED,
-    conclude=conclude,
+    show=[DISAGREED, WRONG],
+    titles={DISAGREED: "time for which member lists differ", WRONG: "time for which some list is wrong"},
+    lead=lead,
+    plots=[
+        {
+            "kind": "bar",
+            "x": "lie",
+            "y": [DISAGREED, WRONG],
+            "by": "system",
+            "y_scale": "log",
+            "caption": "One of ten members dies, and later one lies for 5 s. Only live, honest members are asked.",
+        }
+    ],
     axes={
         "lie": "What one member claims for 5 s, starting 10 s after another has crashed: nothing false (nobody lies), "
         "that a live member is dead (the living are dead), or that the crashed one is alive (the dead live).",

@@ -12,12 +12,8 @@ import msgspec
 
 from bench.faults.spec import Partition
 from bench.network import Lognormal, Network
-from bench.results.answer import shown
 from bench.run import run_trial
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, share_of, statistic
-from bench.sweep.panels import tables
-from bench.sweep.subsets import one_world, only
+from bench.sweep import Findings, Part, Sweep
 from bench.trial import Result, Trial
 from bench.units import nanoseconds, plural
 from bench.workload.spec import Workload
@@ -55,42 +51,16 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     return {"two_holders": float(two), "not_linearizable": float(wrong), "outage_s": result.unavailable_s}
 
 
-def conclude(result: SweepResult) -> Conclusion:
-    """Two holders within the bound and beyond it, and the price of a bound where no clock drifts more than it."""
-    df = one_world(result.complete())
-    kept = df["drift"] <= df["bound"]
-    found = [
-        f"{int(rows['two_holders'].sum())} of {plural(len(rows), 'trial')} whose clocks {did} the assumed bound"
-        for did, rows in (("kept", df[kept]), ("exceeded", df[~kept]))
+def lead(found: Findings) -> str:
+    """Two holders within the bound and beyond it."""
+    trials = found.trials()
+    kept = trials["drift"] <= trials["bound"]
+    counts = [
+        f"{rows['two_holders'].sum():.0f} of {plural(len(rows), 'trial')} whose clocks {did} the assumed bound"
+        for did, rows in (("kept", trials[kept]), ("exceeded", trials[~kept]))
         if len(rows)
     ]
-    least = df["drift"].min()
-    columns = {
-        "trials with two holders, drift within the bound": only(share_of("two_holders"), kept=True),
-        "trials with two holders, drift beyond the bound": only(share_of("two_holders"), kept=False),
-        f"longest outage, at a drift of {shown(least, 'share')}": only(statistic("outage_s", "s"), drift=least),
-    }
-    named = df.assign(
-        kept=kept,
-        assumed=[shown(bound, "share") for bound in df["bound"]],
-        actual=[shown(drift, "share") for drift in df["drift"]],
-    )
-    harms = {
-        "trials with two holders [%]": lambda rows: 100 * rows["two_holders"].mean(),
-        "histories that are not linearizable [%]": lambda rows: 100 * rows["not_linearizable"].mean(),
-    }
-    outage = {"longest outage of a trial, median [ms]": lambda rows: 1000 * rows["outage_s"].median()}
-    x_label, y_label = "drift bound that the lease assumes", "actual clock drift"
-    return Conclusion(
-        answer=f"Two servers held the lease at once in {', and in '.join(found)}. Assume the worst drift that your "
-        "clocks can have; the price is a longer wait for a new holder.",
-        table=compared(named, "assumed", columns, heading="assumed drift bound"),
-        panels=[
-            tables(named, "actual", "assumed", harms, title="What drift does to a lease", x_label=x_label,
-                   y_label=y_label, harm=True),
-            tables(named, "actual", "assumed", outage, title="What a bound costs", x_label=x_label, y_label=y_label),
-        ],
-    )  # fmt: skip
+    return f"Two servers held the lease at once in {', and in '.join(counts)}."
 
 
 sweep = Sweep(
@@ -101,7 +71,22 @@ sweep = Sweep(
     measure=measure,
     seeds=20,
     metric="outage_s",
-    conclude=conclude,
+    titles={
+        "two_holders": "trials with two holders",
+        "not_linearizable": "histories that are not linearizable",
+        "outage_s": "longest outage",
+    },
+    shares=["two_holders", "not_linearizable"],
+    parts={
+        "harm": Part("If clocks drift by 30%", ["two_holders", "not_linearizable"], where={"drift": 0.3}),
+        "price": Part("If clocks do not drift", ["outage_s"], where={"drift": 0.0}),
+    },
+    lead=lead,
+    stated=["Assume the worst drift that your clocks can have. The price is a longer wait for a new holder."],
+    plots=[
+        {"kind": "heat", "x": "bound", "by": "drift", "y": metric, "x_label": "drift bound that the lease assumes"}
+        for metric in ("two_holders", "outage_s", "not_linearizable")
+    ],
     axes={
         "drift": "How far the speed of each clock may really be from true time, as a fraction: 0.02 is 2%.",
         "bound": "The drift that the lease protocol assumes, as a fraction. A bound below the real drift allows two "

@@ -8,13 +8,10 @@ from __future__ import annotations
 
 from bench.errors import UsageError
 from bench.faults.spec import Crash
-from bench.results.answer import shown
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.panels import pairs
+from bench.sweep import Findings, Sweep
 from bench.systems.registry import description_of
 from bench.trial import Trial
-from bench.units import listed, nanoseconds, plural
+from bench.units import nanoseconds
 from bench.workload.spec import Workload
 
 MISSING = description_of("serf").missing()
@@ -41,34 +38,12 @@ def simulated(system: str, members: int) -> int | None:
     return None if system == "swim" else 0
 
 
-def conclude(result: SweepResult) -> Conclusion:
-    """Medians of both times."""
-    frame = result.complete()
-    if frame.empty:
-        return Conclusion(answer="No trial was complete.")
-    frame = frame.assign(system=frame["system"].replace({"swim": "our SWIM"}))
-    live = frame["runtime"] == "ray"
-    alike = frame[live] if live.any() else frame  # serf has only live trials
-    medians = alike.groupby("system", sort=False)["detection_max_s"].median()
-    found = [f"{shown(took, 's')} with {name}" for name, took in medians.items()]
-    columns = {
-        "first member declares it dead after": statistic("detection_first_s", "s"),
-        "all have declared it dead after": statistic("detection_max_s", "s"),
-    }
-    named = frame.assign(run=live.map({True: "live", False: "simulated"}))
-    return Conclusion(
-        answer=f"All members have declared a killed one dead after {listed(found)} (medians, from "
-        f"{plural(len(alike), 'kill')} in all). This assumes memberlist's defaults for a local network.",
-        table=compared(named, ["system", "members", "run"], columns),
-        panels=[
-            pairs(
-                alike,
-                "system",
-                {"by the first member": "detection_first_s", "by all members": "detection_max_s"},
-                title="From the kill to the declaration",
-                x_label="time until a killed member is declared dead [s]",
-            )
-        ],
+def lead(found: Findings) -> str:
+    """The live trials of both, because serf has no others."""
+    ours, theirs = (found.of("detection_max_s", system=each, runtime="ray") for each in ("swim", "serf"))
+    return (
+        "With memberlist's defaults for a local network, all members have declared a killed one dead after "
+        f"{ours} with our SWIM and {theirs} with serf."
     )
 
 
@@ -81,7 +56,13 @@ sweep = Sweep(
     live=4,
     enough=simulated,
     metric="detection_max_s",
-    conclude=conclude,
+    show=["detection_first_s", "detection_max_s"],
+    titles={
+        "detection_first_s": "time until the first declares it dead",
+        "detection_max_s": "time until all have declared it dead",
+    },
+    lead=lead,
+    plots=[{"kind": "bar", "y": ["detection_first_s", "detection_max_s"]}],
     axes={
         "system": "The implementation: swim is ours, and serf is HashiCorp's agent, which must be installed and only "
         "runs live.",

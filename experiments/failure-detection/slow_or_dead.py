@@ -15,14 +15,10 @@ import msgspec
 from bench.faults.spec import AnyFault, Crash, Pause
 from bench.network import Lognormal, Network
 from bench.run import run_trial
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, share_of, statistic
-from bench.sweep.findings import filled
-from bench.sweep.panels import CAPTION, by_axis, tables, unfolded
-from bench.sweep.subsets import only
+from bench.sweep import Findings, Sweep
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord, TraceEvent
-from bench.units import nanoseconds, plural
+from bench.units import nanoseconds
 from bench.workload.spec import Workload
 
 STOPPED, KILLED = "n2", "n3"
@@ -117,6 +113,8 @@ def lives(spec: Trial) -> dict[str, float | None]:
     slow = life(spec, Pause(at=at, target=STOPPED, length=nanoseconds(last + 0.5)), trace=True)
     until = at + nanoseconds(last)
     events = seen(dead, until)
+    for part, whole in (("alike", "longer"), ("forgiven", "shorter")):
+        found[f"{part}_share"] = (found[part] or 0.0) / pairs if (pairs := found[whole]) else None
     return {**found, "observed": float(len(events)), "same": float(events == seen(slow, until))}
 
 
@@ -136,58 +134,15 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     }
 
 
-def conclude(result: SweepResult) -> Conclusion:
-    """Whether a pause was ever distinguished from a kill before its end."""
-    counts = ["longer", "alike", "shorter", "forgiven", "observed", "same"]
-    df = result.complete(*counts, "stopped_s", "killed_s")
-    longer, alike, shorter, forgiven = (int(df[name].sum()) for name in counts[:4])
-    details = []
-    for (detector, runtime), rows in df.groupby(["detector", "runtime"], sort=False):
-        killed, stopped = (1e3 * rows[f"{what}_s"].median() for what in ("killed", "stopped"))
-        world = "live" if runtime == "ray" else "simulated"
-        details.append(f"{detector}, {world}: a kill is noticed after {killed:.0f} ms, a stop after {stopped:.0f} ms.")
-    short = df.assign(detector=df["detector"].str.replace("/", "/\n"))
-    short = short.rename(columns={"killed_s": "noticed_s.killed", "stopped_s": "noticed_s.stopped"})
-    panels = [
-        by_axis(
-            unfolded(short, ["noticed_s"], "server", ["killed", "stopped"]), "detector", "noticed_s", by="server",
-            title="When the others suspect a server that was killed, and one that was stopped", x_label="detector",
-            y_label="suspected after [s]", caption=f"The faults begin at different phases of a heartbeat. {CAPTION}",
-        )
-    ]  # fmt: skip
-    timed = "ray" if (df["runtime"] == "ray").any() else "sim"  # real signals, where they were sent
-    columns = {
-        "longer pauses suspected exactly when a crash is": only(share_of("alike", "longer"), runtime="sim"),
-        "shorter pauses not suspected": only(share_of("forgiven", "shorter"), runtime="sim"),
-        "a kill is noticed after": only(statistic("killed_s", "s"), runtime=timed),
-        "a pause is suspected after": only(statistic("stopped_s", "s"), runtime=timed),
-    }
-    table = filled(compared(df.sort_values("cell", kind="stable"), "detector", columns))
-    lived = df.dropna(subset="observed")
-    if lived.empty:
-        answer = "Live trials alone cannot decide this, because no two runs are equal. Run simulated trials too."
-        return Conclusion(answer=answer, table=table, details=details, panels=panels)
-    least, most = lived["observed"].min(), lived["observed"].max()
-    details.append(
-        f"Until they suspected it the others saw {least:.0f} to {most:.0f} events, the same for a kill and a pause in "
-        f"{int(lived['same'].sum())} of {plural(len(lived), 'trial')}."
-    )
-    panels.insert(
-        0,
-        tables(
-            unfolded(lived, ["suspected"], "pause", [f"{share:g}" for share in SHARES]), "detector", "pause",
-            {"observers that suspect the paused server [%]": lambda rows: 100 * rows["suspected"].mean()},
-            title="Which pauses are suspected", x_label="length of the pause / time until a crash is first noticed",
-            caption="Observers that pull ask at different times, so some of them notice later than the first.",
-        ),
-    )  # fmt: skip
-    details.append(f"Of {shorter} pauses at least 5% shorter than the detection time, {forgiven} were not suspected.")
+def lead(found: Findings) -> str:
+    """Whether a pause was ever distinguished from a kill before its end. No two live runs are equal, so none counts."""
+    trials = found.trials(runtime="sim")
+    longer, alike, shorter, forgiven = (int(trials[name].sum()) for name in ("longer", "alike", "shorter", "forgiven"))
     told = "No" if (alike, forgiven) == (longer, shorter) else "Some can"
-    answer = (
-        f"{told}: of {longer} pauses that outlasted the detection time, {alike} were suspected at exactly the moment "
-        "at which a crash is. Anything that relies on a detector must therefore survive a wrong suspicion."
+    return (
+        f"{told}: of {longer} simulated pauses that outlasted the detection time, {alike} were suspected at exactly "
+        "the moment at which a crash is."
     )
-    return Conclusion(answer=answer, table=table, details=details, panels=panels)
 
 
 sweep = Sweep(
@@ -199,7 +154,33 @@ sweep = Sweep(
     seeds=5,
     live=2,
     metric="killed_s",
-    conclude=conclude,
+    show=["alike_share", "forgiven_share", "killed_s", "stopped_s"],
+    titles={
+        "alike_share": "longer pauses suspected exactly when a crash is",
+        "forgiven_share": "shorter pauses not suspected",
+        "killed_s": "time to notice a kill",
+        "stopped_s": "time to suspect a pause",
+        **{f"suspected.{share:g}": f"suspect a pause of {share:g} detection times" for share in SHARES},
+    },
+    shares=[f"suspected.{share:g}" for share in SHARES],
+    maximised=["alike_share", "forgiven_share"],
+    lead=lead,
+    stated=["Anything that relies on a failure detector must survive a wrong suspicion."],
+    plots=[
+        {
+            "kind": "bar",
+            "x": "detector",
+            "y": ["suspected.0.97", "suspected.1.03", "suspected.1.5"],
+            "title": "Which pauses are suspected",
+            "caption": "Observers that pull ask at different times, so some of them notice later than the first.",
+        },
+        {
+            "kind": "bar",
+            "x": "detector",
+            "y": ["killed_s", "stopped_s"],
+            "caption": "The faults begin at different phases of a heartbeat.",
+        },
+    ],
     axes={
         "detector": "The failure detector: heartbeats with a fixed timeout, with Chen's or Bertier's estimate, or "
         "with phi in its normal, Akka or Cassandra form. With pull/fixed the observer asks for each heartbeat, and "

@@ -11,10 +11,7 @@ from typing import TYPE_CHECKING
 
 from bench.faults.spec import AnyFault, Crash, Cut, Pause
 from bench.network import Lognormal, Network
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, share_of, statistic
-from bench.sweep.panels import tables
-from bench.sweep.subsets import one_world
+from bench.sweep import Findings, Part, Sweep
 from bench.trial import Result, Trial
 from bench.units import nanoseconds, plural
 from bench.workload.spec import Workload
@@ -79,44 +76,20 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     }
 
 
-def conclude(result: SweepResult) -> Conclusion:
-    """Whether a replaced server acted, with a fence or a lease and without, and what each setting costs."""
-    df = one_world(result.complete())
-    if df.empty:
-        return Conclusion(answer="No trial was complete.")
-    df = df.assign(setting=[f"{s}, fence" if f else s for s, f in zip(df["strategy"], df["fence"], strict=True)])
-    outages = df.groupby(["setting", "shape"], sort=False)["unavailable_s"].median().groupby("setting").max()
-    guarded = df["fence"] | (df["strategy"] == "lease-majority")
-    twice = df["double_acts"] > 0
-    found = [
+def lead(found: Findings) -> str:
+    """Whether a replaced server acted, with a fence or a lease and without."""
+    trials = found.trials()
+    guarded = trials["fence"] | (trials["strategy"] == "lease-majority")
+    twice = trials["double_acts"] > 0
+    counts = [
         f"{twice[these].sum()} of {plural(int(these.sum()), 'trial')} with {guard}"
         for these, guard in ((~guarded, "a strategy alone"), (guarded, "a fence or a lease"))
         if these.any()
     ]
-    answer = f"A replaced server went on acting in {', and in '.join(found)}."
     # No single setting is advised: the shortest outage is that of a fence without a strategy, which picks no side.
-    if guarded.any() and twice.any() and not twice[guarded].any():
-        answer = f"Use a fence (STONITH) or a lease. {answer}"
-    columns = {
-        "trials in which a replaced server acted": share_of("double_acts"),
-        "most such acts in a trial": statistic("double_acts", how="max"),
-        "servers killed by a fence per trial": statistic("killed", how="mean"),
-        "outage in the worst disturbance": statistic("worst_s", "s"),
-    }
-    table = compared(df.assign(worst_s=df["setting"].map(outages)), "setting", columns, heading="strategy")
-    drawn = df.assign(guard=df["strategy"].mask(df["fence"], "any with a fence")).sort_values("fence", kind="stable")
-    drawn = drawn.assign(guard=drawn["guard"].astype("category").cat.reorder_categories(drawn["guard"].unique()))
-    acts = {"most acts of a replaced server in a trial": lambda rows: rows["double_acts"].max()}
-    outage = {"longest outage, median [ms]": lambda rows: 1e3 * rows["unavailable_s"].median()}
-    caption = "Digits are servers; one in brackets still reaches both sides. Server 1 has the duty at first."
-    shapes = "disturbance"
-    panels = [
-        tables(drawn, "shape", "guard", acts, title="Who acts after being replaced", caption=caption,
-               x_label="strategy", y_label=shapes, harm=True),
-        tables(drawn, "shape", "guard", outage, title="For how long nobody acts", caption=caption,
-               x_label="strategy", y_label=shapes),
-    ]  # fmt: skip
-    return Conclusion(answer=answer, table=table, panels=panels)
+    helps = guarded.any() and twice.any() and not twice[guarded].any()
+    opening = "Use a fence (STONITH) or a lease: a" if helps else "A"
+    return f"{opening} replaced server went on acting in {', and in '.join(counts)}."
 
 
 sweep = Sweep(
@@ -128,7 +101,28 @@ sweep = Sweep(
     measure=measure,
     seeds=8,
     metric="double_acts",
-    conclude=conclude,
+    titles={"double_acts": "acts of a replaced server", "killed": "servers killed by a fence"},
+    parts={
+        "cut": Part(
+            "If the active server is cut off from all others",
+            ["double_acts", "killed", "unavailable_s"],
+            where={"shape": "1 | 2345"},
+        ),
+        "paused": Part(
+            "If it is paused, without a fence", ["double_acts"], where={"shape": "1 paused", "fence": False}
+        ),
+    },
+    lead=lead,
+    plots=[
+        {
+            "kind": "heat",
+            "x": "strategy",
+            "by": "shape",
+            "y": metric,
+            "caption": "Digits are servers; one in brackets still reaches both sides. Server 1 has the duty at first.",
+        }
+        for metric in ("double_acts", "unavailable_s")
+    ],
     axes={
         "strategy": "Which side of a partition goes on: every side (none), one with a fixed quorum (static-quorum), "
         "the larger one (keep-majority), the one with the oldest server (keep-oldest) or with n5 (keep-referee), or "

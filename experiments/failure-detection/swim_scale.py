@@ -11,18 +11,14 @@ from typing import TYPE_CHECKING
 
 from bench.faults.spec import Crash
 from bench.network import Constant, Network
-from bench.results.answer import shown
-from bench.sweep import Conclusion, Panel, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.subsets import one_world, only
-from bench.trial import ServiceTimes, Trial
+from bench.sweep import Findings, Model, Sweep
+from bench.trial import Result, ServiceTimes, Trial
 from bench.units import nanoseconds
 from bench.workload.spec import Workload
 from protocols.membership.swim import formulas
 
 if TYPE_CHECKING:
-    import pandas as pd
-    from matplotlib.figure import Figure
+    from bench.trial.record import RunRecord
 
 LOAD_S, CRASH_S = 60.0, 10.0
 DIRECT = {
@@ -61,81 +57,19 @@ def expected_first(form: str, nodes: int) -> float:
     return first if form == "bare" else first + formulas.suspicion_min(4, nodes, 1.0)
 
 
-def conclude(result: SweepResult) -> Conclusion:
-    """Medians by size, beside the formulas."""
-    df = result.complete()
-    if not len(df):
-        return Conclusion(answer="No complete trial: nothing is known.")
-    df = one_world(df)
-    df = df.assign(load=df["messages_server"] / df["nodes"] / LOAD_S)
-    rows = df.groupby(["form", "nodes"])[["detection_first_s", "spread_s", "load", "mistakes"]]
-    table = rows.agg({"detection_first_s": "mean", "spread_s": "mean", "load": "mean", "mistakes": "sum"}).reset_index()
-    details = [
-        f"{row['form']}, {row['nodes']} members: declared after {row['detection_first_s']:.2f} s "
-        f"(formula {expected_first(row['form'], int(row['nodes'])):.2f}), known to all after {row['spread_s']:.2f} s, "
-        f"{row['load']:.2f} messages per member per second, {row['mistakes']:.0f} mistakes."
-        for _, row in table.iterrows()
-    ]
-    sizes = table[table["form"] == table["form"].iloc[-1]]
-    small, large = sizes.iloc[0], sizes.iloc[-1]
-    name = "bare SWIM" if large["form"] == "bare" else "memberlist's defaults"
-    answer = f"With {name}, a group of {large['nodes']:,} knows of a crash after {shown(large['spread_s'], 's')}"
-    if len(sizes) > 1:
-        answer += f", against {shown(small['spread_s'], 's')} in a group of {small['nodes']:,}"
-    columns = {}
-    for form in df["form"].unique():
-        columns[f"{form}: known to all after"] = only(statistic("spread_s", "s", "mean"), form=form)
-        columns[f"{form}: messages per member per second"] = only(statistic("load", how="mean"), form=form)
-    return Conclusion(
-        answer=f"{answer}. This assumes that no message is lost and no member is slow.",
-        table=compared(df, "nodes", columns, heading="members"),
-        details=details,
-        panels=[panel(df)],
-    )
+def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
+    """The load counts all messages between members, those after the 60 s too, so it is a few percent high."""
+    return {"load": result.messages.server / result.nodes / LOAD_S}
 
 
-def panel(df: pd.DataFrame) -> Panel:
-    """Times and load by size."""
-
-    def draw() -> Figure:
-        from matplotlib.figure import Figure
-
-        from bench.report.drawings.theme import INK
-        from bench.report.plotting.scales import plain_log
-        from bench.report.plotting.style import style
-
-        with style() as palette:
-            figure = Figure(figsize=(5.4, 5.6))
-            upper, lower = figure.subplots(2, 1, sharex=True, height_ratios=(1.6, 1))
-            for i, form in enumerate(FORMS):
-                here = df[df["form"] == form]
-                if here.empty:
-                    continue
-                lines = (("detection_first_s", "-", "first declaration"), ("spread_s", "--", "known to all"))
-                for metric, line, label in lines:
-                    means = here.groupby("nodes")[metric].mean()
-                    upper.plot(means.index, means, line, marker="o", ms=4, color=palette[i], label=f"{form}: {label}")
-                sizes = sorted(here["nodes"].unique())
-                upper.plot(sizes, [expected_first(form, int(n)) for n in sizes], ":", color=INK, linewidth=1,
-                           label="predicted first declaration" if i == 0 else None)  # fmt: skip
-                load = here.groupby("nodes")["load"].mean()
-                lower.plot(load.index, load, marker="o", ms=4, color=palette[i], label=form)
-            upper.set_ylabel("time after the crash [s]")
-            upper.set_ylim(bottom=0)
-            lower.set_ylabel("messages per member\nper second")
-            lower.set_ylim(0, 1.15 * df["load"].max())
-            plain_log(lower, "x", list(df["nodes"].unique()))
-            lower.set_xlabel("members in the group")
-            figure.legend(*upper.get_legend_handles_labels(), loc="outside upper left", ncols=2, handlelength=3,
-                          fontsize=8)  # fmt: skip
-            return figure
-
-    return Panel(
-        title="Time until the first declares a crash and until all know, and load, by the size of the group",
-        caption="Means over trials. Dotted: first probe at random phases, the rest of its period, and the shortest "
-        "suspicion timeout. The load counts all messages between members, those after the 60 s too, so it is a few "
-        "percent high.",
-        draw=draw,
+def lead(found: Findings) -> str:
+    """The time until all know, in the largest and in the smallest group."""
+    times = sorted(found.every("spread_s", form="memberlist"), key=lambda each: each.point["nodes"])
+    found.require(len(times) > 1)
+    small, large = times[0], times[-1]
+    return (
+        f"With memberlist's defaults, a group of {large.point['nodes']:,} knows of a crash after {large}, against "
+        f"{small} in a group of {small.point['nodes']:,}."
     )
 
 
@@ -146,7 +80,25 @@ sweep = Sweep(
     trial=trial,
     seeds=6,
     metric="detection_first_s",
-    conclude=conclude,
+    measure=measure,
+    show=["detection_first_s", "spread_s", "load"],
+    titles={
+        "detection_first_s": "time to the first declaration",
+        "spread_s": "time until all know",
+        "load": "messages per member per second",
+    },
+    lead=lead,
+    stated=["No message is lost, and no member is slow."],
+    expected=[Model("formula", "detection_first_s", expected_first)],
+    plots=[
+        {
+            "x": "nodes",
+            "y": ["detection_first_s", "spread_s", "load"],
+            "by": "form",
+            "statistic": "mean",
+            "x_scale": "log",
+        }
+    ],
     axes={
         "form": "The variant of SWIM: bare declares a member dead after one missed probe and spreads news only on "
         "probes. The variant memberlist adds suspicion, Lifeguard and gossip, with that library's defaults.",

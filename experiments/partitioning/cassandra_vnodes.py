@@ -10,13 +10,11 @@ from __future__ import annotations
 from collections import Counter
 
 from bench.network import Constant, Network
-from bench.results.answer import shown
-from bench.sweep import Conclusion, Sweep, SweepResult, side_by_side
-from bench.sweep.side_by_side import Plotted
+from bench.sweep import Findings, Sweep
 from bench.systems.registry import description_of
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
-from bench.units import listed, nanoseconds, plural
+from bench.units import nanoseconds
 from bench.workload.spec import Workload
 
 MISSING = description_of("cassandra").missing()
@@ -54,20 +52,12 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     return {"imbalance": None if peak is None else peak - 1}
 
 
-def conclude(result: SweepResult) -> Conclusion:
-    """The imbalance in each world, with the number of tokens nearest to Cassandra's default."""
-    frame = side_by_side.with_worlds(result, {"cassandra": "Cassandra"})
-    if frame.empty:
-        return Conclusion(answer="No trial was complete.")
-    tokens = int(min(frame["tokens"], key=lambda value: abs(value - 16)))
-    means = frame[frame["tokens"] == tokens].groupby("world", sort=False)["imbalance"].mean()
-    shares = [f"{shown(share, 'share')} ({world})" for world, share in means.items()]
-    metrics = [Plotted(["imbalance"], "fullest server above the mean [%]", 100)]
-    return Conclusion(
-        answer=f"With {plural(tokens, 'token')} each, the fullest of {NODES} servers is above the mean by "
-        f"{listed(shares)}.",
-        table=side_by_side.table(frame, "tokens", "imbalance with num_tokens", "imbalance", "share"),
-        panels=[side_by_side.panel(frame, "tokens", "num_tokens", metrics, title="Balance")],
+def lead(found: Findings) -> str:
+    """The imbalance in each world, with Cassandra's default number of tokens."""
+    simulated, live = (found.of("imbalance", system="ring", tokens=16, runtime=each) for each in ("sim", "ray"))
+    return (
+        f"With 16 tokens each, the fullest of {NODES} servers is above the mean by {simulated} in the simulator, "
+        f"{live} on our actors and {found.of('imbalance', system='cassandra', tokens=16)} in Cassandra."
     )
 
 
@@ -81,7 +71,11 @@ sweep = Sweep(
     live=1,
     enough=lambda system, tokens: None if system == "ring" else 0,
     metric="imbalance",
-    conclude=conclude,
+    show=["imbalance"],
+    titles={"imbalance": "fullest server above the mean"},
+    shares=["imbalance"],
+    lead=lead,
+    plots=[{"kind": "bar", "x": "tokens", "y": "imbalance", "x_label": "num_tokens"}],
     axes={
         "system": "The implementation: ring is ours, and cassandra is the real server, which must be installed and "
         "only runs live.",

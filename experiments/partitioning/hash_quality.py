@@ -13,15 +13,14 @@ from typing import Any
 import numpy as np
 from scipy import stats
 
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.panels import tables
-from bench.sweep.subsets import only
+from bench.sweep import Findings, Part, Sweep
 from bench.units import listed
 from protocols.partitioning.hashing import FUNCTIONS, hash_keys
 from protocols.partitioning.measures import balance
 
 BUCKETS = 64
+BIASED = 1e-4
+"""The p-value below which chance does not explain the spread of the keys."""
 KINDS = ("sequential", "fixed width", "random", "anagrams (adversarial)", "zipfian requests")
 
 
@@ -56,34 +55,17 @@ def spread(keys: int, kind: str, function: str, seed: int) -> dict[str, float]:
     }
 
 
-def conclude(result: SweepResult) -> Conclusion:
+def lead(found: Findings) -> str:
     """Which functions are as even as a fair die on keys that are asked for once each."""
-    df = result.complete()
-    once = df[df["kind"] != "zipfian requests"].groupby("function", sort=False)
-    bad = {name: rows for name, rows in once if (rows["chi_square_p"] < 1e-4).any()}
-    good = [name for name in df["function"].unique() if name not in bad]
-    answer = [f"With {listed(good)}, keys are spread as evenly as chance allows."] if good else []
-    if bad:
-        peak = max(rows["peak"].max() for rows in bad.values())
-        answer.append(f"Avoid {listed(list(bad))}: one bucket got up to {peak:.3g} times the mean.")
-    if not len(once):
-        answer = [f"Under zipfian requests the busiest bucket has at least {df['peak'].min():.2g} times the mean load."]
-    columns = {
-        "fullest bucket / mean, worst keys": only(statistic("peak", how="max", source="computed"), zipfian=False),
-        "busiest bucket / mean, zipfian requests": only(statistic("peak", source="computed"), zipfian=True),
-        "time per key": statistic("hash_ns", "ns", source="measured"),
-    }
-    table = compared(df.assign(zipfian=df["kind"] == "zipfian requests"), "function", columns, heading="hash function")
-    panels = [
-        tables(df, "kind", "function",
-               {f"load of the fullest of {BUCKETS} buckets / mean": lambda rows: rows["peak"].median()},
-               title="How evenly each function spreads the load", x_label="hash function", y_label="keys",
-               caption="Chance alone puts the fullest bucket a little above the mean."),
-        tables(df, "kind", "function", {"p-value of the chi-square test": lambda rows: rows["chi_square_p"].median()},
-               title="Whether chance explains the spread of the keys", x_label="hash function", y_label="keys",
-               caption="A value near 0 means a biased function. The test counts keys, not requests."),
-    ]  # fmt: skip
-    return Conclusion(answer=" ".join(answer), table=table, panels=panels)
+    once = [kind for kind in KINDS if kind != "zipfian requests"]
+    tests = found.every("chi_square_p", kind=once)
+    bad = list(dict.fromkeys(each.at("function") for each in tests if each.value < BIASED))
+    good = list(dict.fromkeys(each.at("function") for each in tests if each.at("function") not in bad))
+    found.require(bool(good and bad))
+    return (
+        f"With {listed(good)}, keys are spread as evenly as chance allows, but with {listed(bad)} one bucket gets up "
+        f"to {max(found.every('peak', kind=once, function=bad))} times the mean."
+    )
 
 
 sweep = Sweep(
@@ -94,7 +76,34 @@ sweep = Sweep(
     compute=spread,
     seeds=1,
     metric="peak",
-    conclude=conclude,
+    titles={
+        "peak": "load of the fullest bucket / mean",
+        "chi_square_p": "p-value of the chi-square test",
+        "hash_ns": "time per key [ns]",
+    },
+    maximised=["chi_square_p"],
+    parts={
+        "balance": Part("By kind of key", ["peak"]),
+        "sequential": Part("With sequential keys", ["chi_square_p", "hash_ns"], where={"kind": "sequential"}),
+    },
+    conditions=["kind"],
+    lead=lead,
+    plots=[
+        {
+            "kind": "heat",
+            "x": "function",
+            "by": "kind",
+            "y": "peak",
+            "caption": "Chance alone puts the fullest bucket a little above the mean.",
+        },
+        {
+            "kind": "heat",
+            "x": "function",
+            "by": "kind",
+            "y": "chi_square_p",
+            "caption": "A value near 0 means a biased function. The test counts keys, not requests.",
+        },
+    ],
     axes={
         "keys": "Number of keys that are hashed into the 64 buckets. More keys reveal a smaller bias.",
         "kind": "The keys: numbered names (sequential), zero-padded numbers (fixed width), random bytes, or anagrams "

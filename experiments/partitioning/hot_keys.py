@@ -11,29 +11,20 @@ from collections.abc import Sequence
 from functools import cache
 from itertools import pairwise
 from math import expm1
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import msgspec
 
 from bench.errors import HarnessError
 from bench.network import Constant, Network
-from bench.results.answer import Comparison, shown
-from bench.results.grid import describe
 from bench.run import run_trial
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import contenders, filled
-from bench.sweep.panels import lines, pairs
-from bench.sweep.subsets import only
+from bench.sweep import Findings, Model, Part, Sweep
 from bench.trial import ServiceTimes, Trial
-from bench.units import listed, nanoseconds
+from bench.units import nanoseconds
 from bench.workload.choosing import zipf_bounds
 from bench.workload.spec import Workload
 from protocols.partitioning.indexed import ClientConfig
 from protocols.partitioning.indexed.placing import Placing, salted
-
-if TYPE_CHECKING:
-    import pandas as pd
 
 SERVERS = 8
 KEYS = 1000
@@ -114,7 +105,7 @@ def share_of_busiest(placement: str, salts: int) -> float:
     return max(Counter(map(placing.owner, salted("k0", salts))).values()) / salts
 
 
-def model(row: dict[str, Any]) -> float | None:
+def model(**row: Any) -> float | None:
     """Operations a second, where a formula says them."""
     if row["part"] == "one hot key":
         return predicted(shares(row["skew"]), TABLES[row["table"]][1].get("salts", 1), 1.0)
@@ -181,159 +172,28 @@ def served(seed: int, **cell: Any) -> dict[str, float | None]:
         "response_p99_s": result.latency_s.p99,
         "busiest": max(sent) / sum(sent),
         "busiest_ops_s": max(sent) / result.duration_s,
-        "stale": result.figures.get("bounded-staleness.stale_share"),
+        "stale_share": result.figures.get("bounded-staleness.stale_share"),
     }
 
 
 # --- what follows ----------------------------------------------------------------------------------------------------
 
 
-def salting(salts: int) -> str:
-    """How tables and plots name a number of pieces."""
-    return f"{salts} salts per key" if salts > 1 else "no salting"
-
-
-def hottest(df: pd.DataFrame) -> tuple[str, Comparison]:
-    """Writes per second with the least and the most skew, beside what the same salting does to reads."""
-    hot = df[df["part"] == "one hot key"]
-    least, most = hot["skew"].min(), hot["skew"].max()
-    rates = hot[hot["skew"] == most].groupby("salting", sort=False)["served_ops_s"].median()
-    answer = (
-        f"With {shares(most)[0]:.0%} of the writes for one key, eight servers take "
-        f"{listed([f'{shown(rate)} writes per second with {name}' for name, rate in rates.items()])}. "
-        "Salt only keys that are seldom read, because a read must ask every piece."
+def lead(found: Findings) -> str:
+    """Writes per second with the most skew, without and with salting."""
+    skew = max(each.point["skew"] for each in found.every("served_ops_s", part="one hot key"))
+    plain, cut = (found.of("served_ops_s", skew=skew, table=each) for each in ("table", "table with 8 salts"))
+    return (
+        f"With {shares(skew)[0]:.0%} of the writes for one key, eight servers take {plain} without salting and {cut} "
+        "with 8 salts per key."
     )
-    rate = statistic("served_ops_s")
-    columns = {
-        f"writes per second, {shares(skew)[0]:.0%} for one key": only(rate, part="one hot key", skew=skew)
-        for skew in (least, most)
-    }
-    for name, writes in (("operations per second, half reads", 0.5), ("reads per second", 0.0)):
-        columns[f"{name}, {shares(HOT_SKEW)[0]:.0%} for one key"] = only(rate, part="salts", cut=0, writes=writes)
-    return answer, filled(compared(df[df["salting"].isin(rates.index)], "salting", columns))
 
 
-def other_part(rows: pd.DataFrame) -> tuple[str, Comparison]:
-    """The cells of one part, for a run without the first."""
-    part = rows["part"].iloc[0]
-    columns = {"operations per second": statistic("served_ops_s"), "p99 latency": statistic("response_p99_s", "s")}
-    if part == "cache":
-        columns |= {"answers per second, busiest server": statistic("busiest_ops_s")}
-        columns |= {"stale reads": statistic("stale", "share")}
-        longest = rows[rows["ttl_s"] == rows["ttl_s"].max()]
-        answer = (
-            f"With a cache lifetime of {shown(rows['ttl_s'].max(), 's')}, the busiest server gives "
-            f"{shown(longest['busiest_ops_s'].median())} answers per second and "
-            f"{shown(longest['stale'].median(), 'share')} of the reads are stale."
-        )
-    else:
-        rows = rows.assign(setting=[describe(point) for point in rows[list(PARTS[part])].to_dict("records")])
-        fastest = contenders(rows, "setting", "served_ops_s", highest=True)
-        most = f"{shown(rows.groupby('setting')['served_ops_s'].median().max())} operations per second"
-        answer = fastest.claim(
-            f"Throughput is highest with {fastest.winner}: {most}.", f"the highest throughput ({most})"
-        )
-    return answer, compared(rows, PARTS[part], columns)
-
-
-def conclude(result: SweepResult) -> Conclusion:
-    """What is left of the throughput, part by part."""
-    df = result.complete()
-    points = {cell: model(rows.iloc[0].to_dict()) for cell, rows in df.groupby("cell")}
-    # Without salts, the store and the table place keys alike and serve the same rate.
-    pieces = [
-        TABLES[row.table][1].get("salts", 1) if row.part == "one hot key" else row.salts or 1 for row in df.itertuples()
-    ]
-    df = df.assign(model=df["cell"].map(points).astype(float), salting=[salting(each) for each in pieces])
-    rates = df.groupby("cell")["served_ops_s"].median()
-    off = (rates / df.groupby("cell")["model"].first() - 1).dropna().abs()
-    panels = []
-    hot, salts, cached, inserted = (df[df["part"] == part] for part in PARTS)
-    if len(hot):
-        hot = hot.assign(share=[100 * shares(skew)[0] for skew in hot["skew"]])
-        panels.append(
-            lines(
-                hot,
-                "share",
-                "served_ops_s",
-                by="salting",
-                model="model",
-                y_label="writes per second",
-                x_label="share of the writes that go to the hottest key [%]",
-                title="Throughput with a hot key",
-            )
-        )
-    if len(salts):
-        names = [
-            f"{writes:.0%} writes{f', {cut} keys salted' if cut else ''}"
-            for writes, cut in zip(salts["writes"], salts["cut"], strict=True)
-        ]
-        panels.append(
-            lines(
-                salts.assign(mix=names),
-                "salts",
-                "served_ops_s",
-                by="mix",
-                model="model",
-                log_x=True,
-                x_label="salts per key",
-                y_label="operations per second",
-                title="Throughput with salting",
-                caption=f"The hottest key has {shares(HOT_SKEW)[0]:.0%} of the requests.",
-            )
-        )
-    if len(cached):
-        cached = cached.assign(
-            answers=[predicted_answers(ttl) for ttl in cached["ttl_s"]],
-            model=[predicted_stale(ttl) for ttl in cached["ttl_s"]],
-        )
-        for column, said, scale, title, label in (
-            ("busiest_ops_s", "answers", 1.0, "What a cache saves", "answers per second, busiest server"),
-            ("stale", "model", 100.0, "What a cache costs", "stale reads [%]"),
-        ):
-            panels.append(
-                lines(
-                    cached,
-                    "ttl_s",
-                    column,
-                    model=said,
-                    scale=scale,
-                    log_x=True,
-                    title=title,
-                    x_label="lifetime in the cache [s]",
-                    y_label=label,
-                )
-            )
-    if len(inserted):
-        panels.append(
-            pairs(
-                inserted,
-                "insert",
-                {"simulated": "served_ops_s", "predicted": "model"},
-                title="Keys inserted in ascending order",
-                x_label="inserts per second",
-            )
-        )
-    answer, table = hottest(df) if len(hot) else other_part(df[df["part"] == df["part"].iloc[0]])
-    return Conclusion(
-        answer=answer,
-        table=table,
-        details=[f"Throughput is within {off.max():.0%} of what the busiest server's time allows."] if len(off) else [],
-        panels=panels,
-    )  # fmt: skip
-
-
-PARTS = {
-    "one hot key": ("table", "skew"),
-    "salts": ("writes", "cut", "salts"),
-    "cache": ("ttl_s",),
-    "keys in order": ("insert",),
-}
 sweep = Sweep(
     name="hot-keys",
     question="What does a hot key cost, and how much do salting, a cache and hashing help?",
     grid={
-        "part": list(PARTS),
+        "part": ["one hot key", "salts", "cache", "keys in order"],
         "table": list(TABLES),
         "skew": [0.5, 0.7, 0.9, 1.0, 1.1, 1.2, 1.35, 1.5, 1.7, 1.9],
         "writes": [1.0, 0.5, 0.0],
@@ -345,11 +205,49 @@ sweep = Sweep(
         "clients": [96],
     },
     named=("table", "insert"),
-    parts=PARTS,
     compute=served,
     seeds=5,
     metric="served_ops_s",
-    conclude=conclude,
+    titles={
+        "served_ops_s": "throughput",
+        "busiest_ops_s": "answers of the busiest server",
+        "stale_share": "stale reads",
+    },
+    parts={
+        "one hot key": Part(
+            "Writes, if one key gets 2% or 57% of them",
+            ["served_ops_s"],
+            axes=["table", "skew"],
+            where={"skew": [0.5, 1.9], "table": ["table", "table with 8 salts"]},
+        ),
+        "salts": Part(
+            "Salting every key, by the share of writes",
+            ["served_ops_s"],
+            axes=["writes", "cut", "salts"],
+            where={"cut": 0, "salts": [1, 8]},
+        ),
+        "cache": Part(
+            "A cache at each client",
+            ["busiest_ops_s", "stale_share"],
+            axes=["ttl_s"],
+            where={"ttl_s": [0.0, 0.1, 1.0]},
+        ),
+        "keys in order": Part("Keys that are inserted in ascending order", ["served_ops_s"], axes=["insert"]),
+    },
+    lead=lead,
+    stated=["Salt only keys that are seldom read, because a read must ask every piece."],
+    expected=[
+        Model("formula", "served_ops_s", model, source="the busiest server has no time left"),
+        Model("formula", "busiest_ops_s", predicted_answers),
+        Model("formula", "stale_share", predicted_stale),
+    ],
+    plots=[
+        {"x": "skew", "y": "served_ops_s", "by": "table", "where": {"part": "one hot key"}},
+        {"x": "salts", "y": "served_ops_s", "by": ["writes", "cut"], "where": {"part": "salts"}, "x_scale": "log"},
+        {"x": "ttl_s", "y": "busiest_ops_s", "where": {"part": "cache"}},
+        {"x": "ttl_s", "y": "stale_share", "where": {"part": "cache"}},
+        {"kind": "bar", "x": "insert", "y": "served_ops_s", "where": {"part": "keys in order"}},
+    ],
     axes={
         "part": "The experiment: one hot key raises the skew of writes, salts cuts keys into pieces, cache adds a "
         "cache at each client, and keys in order inserts ascending keys.",

@@ -21,15 +21,11 @@ import pandas as pd
 from bench.errors import HarnessError
 from bench.history.history import OK, READ
 from bench.network import Constant, Mixture, Network
-from bench.results.answer import Comparison, shown
 from bench.run import run_trial
 from bench.runtime.sim.world import World
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.panels import lines
-from bench.sweep.subsets import only
+from bench.sweep import Findings, Model, Part, Sweep
 from bench.trial import ServiceTimes, Trial
-from bench.units import nanoseconds
+from bench.units import listed, nanoseconds
 from bench.workload.choosing import zipf_bounds
 from bench.workload.spec import Workload
 from protocols.node import Ok, Outcome
@@ -44,6 +40,8 @@ ROW = len(msgspec.msgpack.encode((300, bytes(REST))))
 """Bytes of a row on the wire."""
 BYTE_NS = 100
 """A worker's time for a byte that it sends: 10 MB/s, so that moving bytes takes time."""
+WORKERS, SKEWED_RATIO = 8, 8
+"""The number of workers and the ratio of the tables' sizes, where they are no axes."""
 SCAN_SERVERS, SCAN_KEYS = 20, 1000
 SLOW, FAST_S, SLOW_S = 0.01, 0.0005, 0.05
 
@@ -131,30 +129,39 @@ class Cluster:
 # --- predictions -----------------------------------------------------------------------------------------------------
 
 
-def predicted_bytes(strategy: str, workers: int, left: int, right: int) -> float:
+def predicted_bytes(strategy: str, workers: int, left: int, ratio: int) -> float:
     """Between workers. A row that is repartitioned is where it belongs already once in n times."""
     if strategy == "broadcast":
         return (workers - 1) * left * ROW
     if strategy == "repartition":
-        return (workers - 1) / workers * (left + right) * ROW
+        return (workers - 1) / workers * (left + left * ratio) * ROW
     return 0.0
 
 
-def predicted_busiest(workers: int, left: int, right: int, skew: float) -> float:
+def predicted_busiest(way: str, left: int, skew: float) -> float:
     """Of the rows that are repartitioned, what the worker with most gets over the mean: the hottest keys' homes."""
-    names = [f"n{number + 1}" for number in range(workers)]
+    if way != "repartition":
+        return 1.0
+    names = [f"n{number + 1}" for number in range(WORKERS)]
     bounds = [0.0, *zipf_bounds(left, skew)]
     load = dict.fromkeys(names, 0.0)
     for key in range(left):
-        load[home(key, names)] += 1 + right * (bounds[key + 1] - bounds[key])
-    return max(load.values()) * workers / sum(load.values())
+        load[home(key, names)] += 1 + SKEWED_RATIO * left * (bounds[key + 1] - bounds[key])
+    return max(load.values()) * WORKERS / sum(load.values())
+
+
+def predicted_asked(placement: Any, width: int) -> float:
+    """The mean number of servers that hold a part of a scan."""
+    config = TableClientConfig(placement=placement, span=SCAN_KEYS, partitions=SCAN_SERVERS)
+    placing = Placing(config, [f"n{at + 1}" for at in range(SCAN_SERVERS)])
+    return float(np.mean([len(placing.with_range(first, first + width - 1)) for first in range(SCAN_KEYS)]))
 
 
 # --- cells -----------------------------------------------------------------------------------------------------------
 
 
 def measured(part: str, left: int, seed: int, **axes: Any) -> Figures:
-    """The figures of a cell, and what the model says of the first of them."""
+    """The figures of a cell."""
     return {"joins": joined, "skew": skewed, "changes": changed, "scans": scanned}[part](left=left, seed=seed, **axes)
 
 
@@ -162,27 +169,26 @@ def joined(left: int, seed: int, workers: int, ratio: int, strategy: str) -> Fig
     """A join of tables that are no more skewed than chance makes them."""
     cluster = Cluster(workers, *tables(left, left * ratio, 0.0, seed), colocated=strategy == "colocated")
     moved, took = cluster.join(strategy)
-    return {"moved": moved, "model": predicted_bytes(strategy, workers, left, left * ratio), "join_s": took}
+    return {"moved": moved, "join_s": took}
 
 
-def skewed(left: int, seed: int, skew: float, way: str, workers: int = 8) -> Figures:
+def skewed(left: int, seed: int, skew: float, way: str) -> Figures:
     """A few keys have most of the right table's rows."""
-    cluster = Cluster(workers, *tables(left, 8 * left, skew, seed))
+    cluster = Cluster(WORKERS, *tables(left, SKEWED_RATIO * left, skew, seed))
     _, took = cluster.join(way)
-    model = predicted_busiest(workers, left, 8 * left, skew) if way == "repartition" else 1.0
-    return {"busiest": cluster.busiest(), "model": model, "join_s": took}
+    return {"busiest": cluster.busiest(), "join_s": took}
 
 
-def changed(left: int, seed: int, copies: int, workers: int = 8) -> Figures:
+def changed(left: int, seed: int, copies: int) -> Figures:
     """What a change of a row costs with so many copies of it, and how many changes weigh as much as a join."""
     one, two = tables(left, left * copies, 0.0, seed)
-    cluster = Cluster(workers, one, two)
+    cluster = Cluster(WORKERS, one, two)
     moved = min(cluster.join(way)[0] for way in ("repartition", "broadcast"))
     counted = Counter(key for key, _ in two)
     key = sorted(counted, key=lambda each: (counted[each], each))[len(counted) // 2]
     plain, everywhere = (cluster.ask(Amend(key, bytes(REST), copies=each))[0] for each in (False, True))
     extra = (everywhere - plain) * ROW
-    return {"written": everywhere, "model": copies, "written_once": plain, "changes": moved / extra if extra else None}
+    return {"written": everywhere, "written_once": plain, "changes": moved / extra if extra else None}
 
 
 def scanned(left: int, seed: int, placement: Any, width: int, duration_s: float) -> Figures:
@@ -209,10 +215,7 @@ def scanned(left: int, seed: int, placement: Any, width: int, duration_s: float)
     took = (history.completed - history.invoked)[done & reads & (history.invoked >= wanted.warmup)] / 1e9
     # A write is two messages, a scan two a server.
     asked = (result.messages.client / 2 - int((done & ~reads).sum())) / int((done & reads).sum())
-    config = TableClientConfig(placement=placement, span=SCAN_KEYS, partitions=SCAN_SERVERS)
-    placing = Placing(config, [f"n{at + 1}" for at in range(SCAN_SERVERS)])
-    touched = np.mean([len(placing.with_range(first, first + width - 1)) for first in range(SCAN_KEYS)])
-    return {"asked": asked, "model": float(touched), "late": float(np.mean(took > SLOW_S / 2)),
+    return {"asked": asked, "late_share": float(np.mean(took > SLOW_S / 2)),
             "scan_p50_s": float(np.quantile(took, 0.5)), "scan_p99_s": float(np.quantile(took, 0.99))}  # fmt: skip
 
 
@@ -231,137 +234,19 @@ def crossover(df: pd.DataFrame, column: str) -> float | None:
     return None
 
 
-def cheaper(found: list[dict[str, Any]]) -> tuple[str, Comparison]:
-    """From which ratio of the tables' sizes a broadcast costs less than repartitioning, by bytes and by time."""
-    last = max(found, key=lambda each: (each["same"] == "bytes", each["workers"]))
-    answer = (
-        f"On {last['workers']} workers, broadcast the smaller table if the other is more than {last['ratio']:.1f} "
-        f"times as large, and repartition both otherwise. This minimises the {last['same']}, and assumes that no "
-        "value of the join attribute is hot."
-    )
-    columns = {
-        "size ratio above which a broadcast moves less": only(statistic("ratio"), same="bytes"),
-        "predicted ratio": statistic("model", source="computed"),
-        "size ratio above which a broadcast is faster": only(statistic("ratio"), same="time"),
-    }
-    return answer, compared(pd.DataFrame(found), "workers", columns)
+def lead(found: Findings) -> str:
+    """From which ratio of the tables' sizes a broadcast moves fewer bytes than repartitioning."""
+    ratios = {workers: crossover(rows, "moved") for workers, rows in found.trials(part="joins").groupby("workers")}
+    limits = [f"{ratio:.1f} times as large on {workers} workers" for workers, ratio in ratios.items() if ratio]
+    found.require(bool(limits))
+    return f"Without hot values, broadcast the smaller table if the other is over {listed(limits)}."
 
 
-def beside_model(rows: pd.DataFrame) -> tuple[str, Comparison]:
-    """The cells of one part beside their model, for a run in which the two ways to join never cost the same."""
-    part = rows["part"].iloc[0]
-    metric, name = {
-        "joins": ("moved", "bytes moved"),
-        "skew": ("busiest", "rows of the busiest worker / mean"),
-        "changes": ("written", "rows written by a change"),
-        "scans": ("asked", "servers asked by a scan"),
-    }[part]
-    columns = {name: statistic(metric), "the model": statistic("model", source="computed")}
-    answer = (
-        "These cells contain no ratio of table sizes at which a broadcast becomes cheaper than repartitioning. "
-        f"The highest value of '{name}' is {shown(rows.groupby('cell')[metric].median().max())}."
-    )
-    return answer, compared(rows, PARTS[part], columns)
-
-
-def conclude(result: SweepResult) -> Conclusion:
-    """Which join is cheaper from which ratio on, and what else was measured beside its model."""
-    df = result.complete()
-    joins, skews, changes, scans = (df[df["part"] == part] for part in PARTS)
-    details, panels = [], []
-    found = [
-        {"workers": workers, "same": same, "ratio": ratio, "model": workers - 1}
-        for workers, rows in joins.groupby("workers")
-        for same, column in (("bytes", "moved"), ("time", "join_s"))
-        if (ratio := crossover(rows, column)) is not None
-    ]
-    if len(joins):
-        middle = sorted(joins["workers"].unique())[joins["workers"].nunique() // 2]
-        panels.append(
-            lines(
-                joins[joins["workers"] == middle],
-                "ratio",
-                "moved",
-                by="strategy",
-                model="model",
-                title=f"What a join moves between {middle} workers",
-                scale=1e-6,
-                log_x=True,
-                y_label=f"data sent between {middle} workers [MB]",
-                x_label="rows of the larger table / rows of the smaller one",
-            )
-        )
-    if found:
-        frame = pd.DataFrame(found).assign(trial="complete", runtime="sim", cell=range(len(found)))
-        panels.append(
-            lines(
-                frame,
-                "workers",
-                "ratio",
-                by="same",
-                model="model",
-                x_label="workers",
-                y_label="size ratio above which broadcast wins",
-                title="The ratio above which a broadcast is cheaper",
-                caption="By bytes and by time.",
-            )
-        )
-    if len(skews):
-        panels.append(
-            lines(
-                skews,
-                "skew",
-                "busiest",
-                by="way",
-                model="model",
-                title="What skew does to the busiest worker",
-                x_label="Zipf exponent of the join attribute",
-                y_label="rows of the busiest worker / mean",
-            )
-        )
-    details += [
-        f"With {copies} copies, a change writes {rows['written'].median():g} rows, and the extra writes of "
-        f"{rows['changes'].median():,.0f} changes have as many bytes as one join moves."
-        for copies, rows in changes.groupby("copies")
-        if rows["changes"].notna().any()
-    ]
-    if len(scans):
-        common: dict[str, Any] = {"by": "placement", "log_x": True, "x_label": f"keys scanned, of {SCAN_KEYS}"}
-        panels += [
-            lines(
-                scans,
-                "width",
-                "asked",
-                model="model",
-                title="Servers that a scan asks",
-                y_label=f"servers asked, of {SCAN_SERVERS}",
-                **common,
-            ),
-            lines(
-                scans,
-                "width",
-                "late",
-                scale=100.0,
-                title="Scans that are slow",
-                y_label=f"scans slower than {shown(SLOW_S / 2, 's')} [%]",
-                **common,
-            ),
-        ]
-    answer, table = cheaper(found) if found else beside_model(df[df["part"] == df["part"].iloc[0]])
-    return Conclusion(answer=answer, table=table, details=details, panels=panels)  # fmt: skip
-
-
-PARTS = {
-    "joins": ("workers", "ratio", "strategy"),
-    "skew": ("skew", "way"),
-    "changes": ("copies",),
-    "scans": ("placement", "width", "duration_s"),
-}
 sweep = Sweep(
     name="joins",
     question="Which distributed join moves less data, and what do denormalisation and range scans cost?",
     grid={
-        "part": list(PARTS),
+        "part": ["joins", "skew", "changes", "scans"],
         "left": [1000],
         "workers": [4, 8, 16],
         "ratio": [1, 2, 4, 8, 16, 32],
@@ -374,11 +259,48 @@ sweep = Sweep(
         "duration_s": [4.0],
     },
     named=("strategy", "way", "placement"),
-    parts=PARTS,
     compute=measured,
     seeds=1,
     metric="moved",
-    conclude=conclude,
+    titles={
+        "moved": "bytes moved",
+        "join_s": "time of the join",
+        "busiest": "rows of the busiest worker / mean",
+        "written": "rows written by a change",
+        "changes": "changes that move as much as a join",
+        "asked": "servers asked",
+        "late_share": f"scans slower than {SLOW_S / 2 * 1e3:g} ms",
+    },
+    parts={
+        "joins": Part(
+            "Joins on 8 workers",
+            ["moved", "join_s"],
+            axes=["workers", "ratio", "strategy"],
+            where={"workers": 8, "ratio": [1, 4, 8, 32], "strategy": ["repartition", "broadcast"]},
+        ),
+        "skew": Part("If some values of the attribute are hot", ["busiest"], axes=["skew", "way"], where={"skew": 1.5}),
+        "changes": Part("Denormalised copies", ["written", "changes"], axes=["copies"], where={"copies": [2, 32]}),
+        "scans": Part(
+            "Range scans",
+            ["asked", "late_share"],
+            axes=["placement", "width", "duration_s"],
+            where={"width": [4, 256]},
+        ),
+    },
+    lead=lead,
+    expected=[
+        Model("formula", "moved", predicted_bytes),
+        Model("formula", "busiest", predicted_busiest),
+        Model("formula", "written", lambda copies: copies),
+        Model("formula", "asked", predicted_asked),
+    ],
+    plots=[
+        {"x": "ratio", "y": "moved", "by": "strategy", "where": {"part": "joins", "workers": 8}, "x_scale": "log"},
+        {"x": "ratio", "y": "join_s", "by": "strategy", "where": {"part": "joins"}, "x_scale": "log"},
+        {"x": "skew", "y": "busiest", "by": "way", "where": {"part": "skew"}},
+        {"x": "width", "y": "asked", "by": "placement", "where": {"part": "scans"}, "x_scale": "log"},
+        {"x": "width", "y": "late_share", "by": "placement", "where": {"part": "scans"}, "x_scale": "log"},
+    ],
     axes={
         "part": "The experiment: joins compares ways to join two tables, skew makes a few values of the join "
         "attribute hot, changes updates a row that has denormalised copies, and scans reads ranges of keys.",

@@ -14,8 +14,7 @@ from typing import Any
 
 import numpy as np
 
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.panels import pairs
+from bench.sweep import Sweep
 from protocols.partitioning.bounded import bounded
 from protocols.partitioning.hashing import hash_keys
 from protocols.partitioning.jump import jump
@@ -133,28 +132,6 @@ def measured(keys: int, nodes: int, strategy: str, seed: int) -> dict[str, float
     }
 
 
-def label(strategy: str) -> str:
-    """A value of the axis as the plots name it."""
-    tokens = strategy.replace(" random", " random tokens").replace(" chosen", " chosen tokens")
-    return tokens.replace("a node, even at first", "per node")
-
-
-def conclude(result: SweepResult) -> Conclusion:
-    """What the choice assumes, and both ends of each strategy's balance and movement."""
-    df = result.complete()
-    df = df.assign(strategy=df["strategy"].map(label))
-    return Conclusion(
-        answer="This assumes that all keys are equally popular, and that the node that leaves is the one that joined "
-        "last.",
-        panels=[
-            pairs(df, "strategy", {"fullest node": "peak", "emptiest node": "least"}, title="How even placements are",
-                  x_label="keys on a node / mean"),
-            pairs(df, "strategy", {"a node joins": "join_moves", "a node leaves": "leave_moves"}, log=True,
-                  title="What moves when a node joins or leaves", x_label="keys moved / fair share"),
-        ],
-    )  # fmt: skip
-
-
 sweep = Sweep(
     name="placement",
     question="How even is each placement strategy, and how many keys move when a node joins or leaves?",
@@ -163,7 +140,11 @@ sweep = Sweep(
     compute=measured,
     seeds=10,
     metric="peak",
-    conclude=conclude,
+    stated=["All keys are equally popular, and the node that leaves is the one that joined last."],
+    plots=[
+        {"kind": "bar", "x": "strategy", "y": ["peak", "least"], "title": "How even placements are"},
+        {"kind": "bar", "x": "strategy", "y": ["join_moves", "leave_moves"], "title": "What a join or a leave moves"},
+    ],
     choose=("strategy",),
     want="join_needless <= 0.01, leave_needless <= 0.01, then peak",
     show=("lookup_ns", "bytes"),
@@ -171,6 +152,9 @@ sweep = Sweep(
         "join_needless": "needless moves in a join / fair share",
         "leave_needless": "needless moves in a leave / fair share",
         "peak": "load of the fullest node / mean",
+        "least": "load of the emptiest node / mean",
+        "join_moves": "keys moved by a join / fair share",
+        "leave_moves": "keys moved by a leave / fair share",
         "lookup_ns": "look-up [ns]",
     },
     axes={

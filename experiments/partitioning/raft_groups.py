@@ -10,11 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 from bench.faults.spec import Crash
 from bench.network import Lognormal, Network
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import contenders
-from bench.sweep.panels import lines
-from bench.sweep.subsets import one_world, only
+from bench.sweep import Findings, Model, Part, Sweep
 from bench.trial import Result, ServiceTimes, Trial
 from bench.units import listed, nanoseconds, plural
 from bench.workload.spec import Workload
@@ -63,74 +59,20 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     return found
 
 
-def led(servers: int, groups: int) -> float:
-    """The share of the groups whose first server is the first of all."""
-    return len(range(0, groups, servers)) / groups
+def led(part: str, servers: int, groups: int) -> float | None:
+    """The share of the groups whose first server is the one that crashes."""
+    return len(range(0, groups, servers)) / groups if part == "crash" else None
 
 
-def conclude(result: SweepResult) -> Conclusion:
-    """The best number of groups, and what a crash takes away with as many groups as servers."""
-    df = one_world(result.complete())
-    df = df.assign(model=[led(row.servers, row.groups) for row in df.itertuples()])
-    df = df.assign(cluster=[plural(servers, "server") for servers in df["servers"]])
-    fast, crashed = df[df["part"] == "throughput"], df[df["part"] == "crash"]
-    answers, columns, panels = [], {}, []
-    if len(fast):
-        best = {
-            servers: contenders(rows, "groups", "throughput_ops_s", highest=True).values
-            for servers, rows in fast.groupby("servers")
-        }
-        found = []
-        for servers, tied in best.items():
-            *fewer, most = sorted(tied)
-            found.append(f"{' or '.join([*map(str, fewer), plural(most, 'group')])} on {servers} servers")
-        doubt = "; these trials cannot say which" * any(len(tied) > 1 for tied in best.values())
-        answers.append(f"Of the numbers of groups tried, throughput is highest with {listed(found)}{doubt}.")
-        for servers in best:
-            throughput = only(statistic("throughput_ops_s"), part="throughput", servers=servers)
-            columns[f"operations per second, {servers} servers"] = throughput
-        panels.append(
-            lines(
-                fast,
-                "groups",
-                "throughput_ops_s",
-                by="cluster",
-                log_x=True,
-                x_label="Raft groups",
-                title="Throughput by the number of groups",
-                y_label="operations per second",
-            )
-        )
-    if len(crashed):
-        waited = crashed.groupby(["servers", "groups"])["waited"].mean()
-        size = crashed["servers"].max()
-        groups = min(waited[size].index, key=lambda each: abs(each - size))
-        answer = f"If one of {size} servers crashes, {waited[size, groups]:.0%} of the operations wait for an election"
-        answer += f" with {plural(groups, 'group')}"
-        if (fewest := waited[size].index.min()) != groups:
-            answer += f", and {waited[size, fewest]:.0%} with {plural(fewest, 'group')}"
-        answers.append(f"{answer}.")
-        for servers in crashed["servers"].unique():
-            held_up = only(statistic("waited", "share", "mean"), part="crash", servers=servers)
-            columns[f"operations delayed by a crash, {servers} servers"] = held_up
-        panels.append(
-            lines(
-                crashed,
-                "groups",
-                "waited",
-                by="cluster",
-                model="model",
-                scale=100.0,
-                log_x=True,
-                mean=True,
-                title="How much a crash delays",
-                x_label="Raft groups",
-                caption="The model is the share of the groups that the killed server leads.",
-                y_label="operations that wait for an election [%]",
-            )
-        )
-    table = compared(df, "groups", columns, heading="Raft groups")
-    return Conclusion(answer=" ".join(answers), table=table, panels=panels)  # fmt: skip
+def lead(found: Findings) -> str:
+    """The number of groups with the highest throughput, for each size of the cluster."""
+    rates = found.every("throughput_ops_s", part="throughput")
+    highest = []
+    for servers in dict.fromkeys(each.point["servers"] for each in rates):
+        *others, best = sorted(each for each in rates if each.point["servers"] == servers)
+        found.require(bool(others) and all(best.beats(each) for each in others))
+        highest.append(f"{plural(best.point['groups'], 'group')} on {servers} servers")
+    return f"Of the numbers of groups tried, throughput is highest with {listed(highest)}."
 
 
 sweep = Sweep(
@@ -148,7 +90,19 @@ sweep = Sweep(
     measure=measure,
     seeds=5,
     metric="throughput_ops_s",
-    conclude=conclude,
+    titles={"waited": "operations that wait for an election"},
+    shares=["waited"],
+    parts={
+        "throughput": Part("With 96 clients in a closed loop", ["throughput_ops_s"]),
+        "crash": Part("If one server crashes", ["waited"]),
+    },
+    conditions=["servers"],
+    lead=lead,
+    expected=[Model("groups that it led", "waited", led, source="the killed server's share of the leaders")],
+    plots=[
+        {"x": "groups", "y": metric, "by": "servers", "where": {"part": part}, "x_scale": "log"}
+        for part, metric in (("throughput", "throughput_ops_s"), ("crash", "waited"))
+    ],
     axes={
         "part": "The experiment: throughput runs 96 clients as fast as they can, and crash kills one server under "
         "750 operations per second.",

@@ -12,18 +12,12 @@ import numpy as np
 
 from bench.history import OK
 from bench.network import Lognormal, Network
-from bench.results.answer import Metric, shown, words
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.panels import lines
-from bench.sweep.subsets import one_world
+from bench.sweep import Findings, Sweep
 from bench.trial import Result, ServiceTimes, Trial
 from bench.units import nanoseconds
 from bench.workload.spec import Workload
 
 if TYPE_CHECKING:
-    import pandas as pd
-
     from bench.trial.record import RunRecord
 
 JOIN_S = 4.0
@@ -77,48 +71,10 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     }
 
 
-def moving(rows: pd.DataFrame) -> Metric:
-    """The median time of the move, which is infinite if it outlasted the trial."""
-    return statistic("moving_s", "s")(rows) if np.isfinite(rows["moving_s"].median()) else words("not finished")
-
-
-def conclude(result: SweepResult) -> Conclusion:
-    """What clients notice, by how data moves."""
-    df = result.complete()
-    cells = df.groupby(["cell", "runtime", "trial", "chunk", "partitions", "pause_s"], as_index=False)
-    medians = cells.median(numeric_only=True)
-    details = [
-        f"{'Live, with' if row.runtime == 'ray' else 'With'} {row.partitions} partitions, {row.chunk} keys per chunk "
-        f"and pauses of {shown(row.pause_s, 's')}, the p99 during the move is {shown(row.p99_during_s, 's')} and the "
-        f"slowest operation takes {shown(row.max_during_s, 's')}."
-        for row in medians.itertuples()
-    ]
-    worst = one_world(medians).groupby("chunk")["p99_during_s"].max()
-    answer = f"While data moves in chunks of {worst.idxmin()} keys, the p99 is at most {shown(worst.min(), 's')}"
-    if len(worst) > 1:
-        answer += f", against up to {shown(worst.max(), 's')} with chunks of {worst.idxmax()}"
-    trials = one_world(df)
-    settings = [
-        f"{row.partitions} partitions, {row.chunk} keys per chunk, pause {shown(row.pause_s, 's')}"
-        for row in trials.itertuples()
-    ]
-    columns = {
-        "duration of the move": moving,
-        "p99 before the move": statistic("p99_before_s", "s"),
-        "p99 during the move": statistic("p99_during_s", "s"),
-    }
-    medians["how"] = [f"{row.partitions} partitions, {row.chunk} keys per chunk" for row in medians.itertuples()]
-    panel = lines(
-        medians, "moving_s", "p99_during_s", by="how", scale=1e3, log_x=True, title="What clients notice of a move",
-        caption="Along a line, the pause grows from left to right.", y_label="p99 during the move [ms]",
-        x_label="duration of the move, lengthened by pauses [s]",
-    )  # fmt: skip
-    return Conclusion(
-        answer=f"{answer}. This assumes values of 16 KiB, and that copying and serving share each server's CPU.",
-        table=compared(trials.assign(setting=settings), "setting", columns),
-        details=details,
-        panels=[panel],
-    )
+def lead(found: Findings) -> str:
+    """The worst p99 with small and with large chunks."""
+    small, large = (max(found.every("p99_during_s", chunk=each)) for each in (4, 64))
+    return f"While data moves in chunks of 4 keys, the p99 is at most {small}, against up to {large} with chunks of 64."
 
 
 sweep = Sweep(
@@ -137,7 +93,25 @@ sweep = Sweep(
     measure=measure,
     seeds=5,
     metric="p99_during_s",
-    conclude=conclude,
+    titles={
+        "moving_s": "duration of the move",
+        "p99_before_s": "p99 before the move",
+        "p99_during_s": "p99 during the move",
+        "max_during_s": "slowest operation during the move",
+    },
+    show=["moving_s", "p99_before_s", "p99_during_s"],
+    lead=lead,
+    stated=["Values have 16 KiB, and copying and serving share each server's CPU."],
+    plots=[
+        {
+            "x": "moving_s",
+            "y": "p99_during_s",
+            "by": ["partitions", "chunk"],
+            "x_scale": "log",
+            "caption": "Along a line, the pause grows from left to right.",
+        },
+        {"x": "pause_s", "y": "max_during_s", "by": "chunk", "where": {"partitions": 64}},
+    ],
     axes={
         "partitions": "Fixed number of partitions, of which a fifth move to the new server. Numbers other than 64 run "
         "only with chunk=64 and no pause.",

@@ -7,10 +7,7 @@ from __future__ import annotations
 
 from random import Random
 
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.panels import lines
-from bench.sweep.subsets import only
+from bench.sweep import Findings, Sweep
 from bench.units import plural
 from protocols.partitioning.measures import spread_of
 from protocols.partitioning.ring import Ring, even_tokens
@@ -31,28 +28,16 @@ def fullest(nodes: int, tokens: str, replaced: int, seed: int) -> dict[str, floa
     return {"peak": spread_of(ring.shares(REPLICAS)).peak}
 
 
-def conclude(result: SweepResult) -> Conclusion:
-    """The fullest node at first and in the end."""
-    df = result.complete()
-    last = df["replaced"].max()
-    medians = df.groupby(["nodes", "tokens", "replaced"])["peak"].median().unstack()
-    ends = medians[last]
-    worst, best = ends.idxmax(), ends.idxmin()
-    answer = (
-        f"After {plural(last, 'replacement')}, the fullest node has {ends[worst]:.2f} times the mean load with "
-        f"{worst[1]} tokens per node"
+def lead(found: Findings) -> str:
+    """The least and the most even ring after the last replacement."""
+    last = max(each.point["replaced"] for each in found.every("peak"))
+    ends = found.every("peak", replaced=last)
+    best, worst = min(ends), max(ends)
+    found.require(best.point["tokens"] != worst.point["tokens"])
+    return (
+        f"After {plural(last, 'replacement')}, the fullest node has {worst} times the mean load with "
+        f"{worst.at('tokens')} tokens per node, and {best} times with {best.at('tokens')} ones."
     )
-    answer += f", and {ends[best]:.2f} times with {best[1]} ones" * (best[1] != worst[1])
-    answer += f". This assumes {REPLICAS} replicas per key, and that a new node does not inherit the old one's tokens."
-    columns = {
-        f"fullest node / mean, {count} replaced": only(statistic("peak", source="computed"), replaced=count)
-        for count in medians.columns
-    }
-    panel = lines(
-        df.assign(tokens=df["tokens"] + " tokens"), "replaced", "peak", by="tokens", from_zero=False,
-        title="How even a ring stays", x_label="nodes replaced", y_label="load of the fullest node / mean",
-    )  # fmt: skip
-    return Conclusion(answer=answer, table=compared(df, ["tokens", "nodes"], columns), panels=[panel])
 
 
 sweep = Sweep(
@@ -63,7 +48,12 @@ sweep = Sweep(
     compute=fullest,
     seeds=10,
     metric="peak",
-    conclude=conclude,
+    show=["peak"],
+    titles={"peak": "load of the fullest node / mean"},
+    conditions=["replaced"],
+    lead=lead,
+    stated=[f"Each key has {REPLICAS} replicas, and a new node does not inherit the old one's tokens."],
+    plots=[{"x": "replaced", "y": "peak", "by": "tokens", "x_label": "nodes replaced"}],
     axes={
         "nodes": "Number of nodes on the ring, which stays the same as nodes are replaced.",
         "tokens": "Number of tokens per node, and how they are found: chosen ones take load from the fullest nodes, "

@@ -13,11 +13,7 @@ from bench.errors import UsageError
 from bench.faults.notation import parse_fault
 from bench.history import OK
 from bench.network import Lognormal, Network
-from bench.results.answer import shown
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.panels import lines, tables
-from bench.sweep.subsets import one_world, only
+from bench.sweep import Findings, Part, Sweep
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
 from bench.units import listed, nanoseconds
@@ -88,49 +84,15 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     }
 
 
-def conclude(result: SweepResult) -> Conclusion:
-    """Time by tokens at the lowest throttle, and what the highest one costs."""
-    every = one_world(result.complete())
-    df = every.dropna(subset="change_s") if "change_s" in every else every[:0]
-    if df.empty:
-        return Conclusion(answer="No change ended within its trial.")
-    df = df.assign(harm=df["lost_writes"] + df["stale_reads"])
-    low, high = df["throttle"].min(), df["throttle"].max()
-    tokens = min(df["tokens"], key=lambda each: abs(each - 16))
-    chosen = df[df["tokens"] == tokens]
-    times = chosen[chosen["throttle"] == chosen["throttle"].min()].groupby("change", sort=False, observed=True)
-    told = [f"{shown(each, 's')} to {change}" for change, each in times["change_s"].median().items()]
-    p99 = chosen.groupby("throttle")["p99_during_s"].median()
-    answer = f"With {tokens} tokens and {p99.index[0]:g} MiB/s per sender, a server takes {listed(told)}. "
-    answer += f"Meanwhile p99 is {shown(p99.iloc[0], 's')}"
-    answer += f", or {shown(p99.iloc[-1], 's')} at {p99.index[-1]:g} MiB/s" * (len(p99) > 1)
-    answer += f"; {df['errors'].sum():.0f} operations failed and {df['harm'].sum():.0f} were lost or stale."
-    ends = dict.fromkeys((low, high))
-    columns = {
-        **{f"time at {each:g} MiB/s": only(statistic("change_s", "s"), throttle=each) for each in ends},
-        "senders": statistic("senders"),
-        "data moved / fair share": statistic("moved"),
-        **{f"p99 at {each:g} MiB/s": only(statistic("p99_during_s", "s"), throttle=each) for each in ends},
-        "errors": statistic("errors", how="sum"),
-        "lost or stale": statistic("harm", how="sum"),
-    }
-    details = [f"After the change, p99 is {shown(df['p99_after_s'].median(), 's')}."]
-    if len(df) < len(every):
-        details.append(f"The change had not ended in {len(every) - len(df)} trials, which are left out.")
-    slow = df[df["throttle"] == low]
-    panels = [
-        tables(
-            slow, "change", "tokens",
-            {f"MiB streamed per second, at a throttle of {low:g} per sender": lambda rows: rows["speed"].median()},
-            title=f"Speed of a change at {low:g} MiB/s per sender", caption="Medians over trials.",
-            x_label="tokens per server",
-        ),
-        lines(
-            chosen, "throttle", "p99_during_s", by="change", title=f"Latency while data streams, {tokens} tokens",
-            x_label="throttle per sender [MiB/s]", y_label="p99 latency [ms]", scale=1e3, log_x=True,
-        ),
-    ]  # fmt: skip
-    return Conclusion(answer=answer, table=compared(df, ["change", "tokens"], columns), details=details, panels=panels)
+def lead(found: Findings) -> str:
+    """The time of each change with Cassandra's defaults, and what clients notice of it."""
+    times = [f"{each} to {each.at('change')}" for each in found.every("change_s", tokens=16, throttle=24.0)]
+    trials = found.trials(tokens=16, throttle=24.0)
+    return (
+        f"With 16 tokens and 24 MiB/s per sender, a server takes {listed(times)}, while the p99 is at most "
+        f"{max(found.every('p99_during_s', tokens=16, throttle=24.0))} "
+        f"and {trials['errors'].sum():.0f} operations fail."
+    )
 
 
 sweep = Sweep(
@@ -142,7 +104,27 @@ sweep = Sweep(
     measure=measure,
     seeds=5,
     metric="change_s",
-    conclude=conclude,
+    titles={
+        "change_s": "time of the change",
+        "moved": "data moved / fair share",
+        "speed": "MiB streamed per second",
+        "p99_during_s": "p99 during the change",
+        "p99_after_s": "p99 after it",
+    },
+    maximised=["speed", "senders"],
+    parts={
+        "time": Part("At 24 MiB/s per sender", ["change_s", "senders", "moved"], where={"throttle": 24.0}),
+        "clients": Part(
+            "What clients notice, with 16 tokens",
+            ["change_s", "p99_during_s", "p99_after_s", "errors"],
+            where={"tokens": 16, "throttle": [24.0, 384.0]},
+        ),
+    },
+    lead=lead,
+    plots=[
+        {"kind": "heat", "x": "tokens", "by": "change", "y": "speed", "where": {"throttle": 24.0}},
+        {"x": "throttle", "y": "p99_during_s", "by": "change", "where": {"tokens": 16}, "x_scale": "log"},
+    ],
     axes={
         "change": "A spare server joins the ring (join), a live member leaves it (leave), or the spare takes over "
         "the tokens of a dead member (replace).",

@@ -9,12 +9,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 
 from bench.network import Lognormal, Network
-from bench.results.answer import shown
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import contenders
-from bench.sweep.panels import lines, one_world, pairs
-from bench.sweep.subsets import only
+from bench.sweep import Findings, Part, Sweep
 from bench.trial import Result, ServiceTimes, Trial
 from bench.units import nanoseconds
 from bench.workload.presets import PRESETS
@@ -34,9 +29,6 @@ WAYS: dict[str, dict[str, Any]] = {
     "8 proxies": {"routing": "proxy", "proxies": 8},
     "2 proxies, tables pushed": {"routing": "proxy", "proxies": 2, "refresh": "push"},
 }
-ROUTERS = {"client": "the client", "2 proxies, tables pushed": "2 proxies to which the tables are pushed"}
-"""The ways whose names do not fit into a sentence."""
-PARTS = {"moves": ("way", "moves_per_s", "clients", "rtt_s"), "saturation": ("way", "rtt_s")}
 
 
 def trial(part: str, way: str, rtt_s: float, moves_per_s: float = 0.0, clients: int = 32) -> Trial:
@@ -70,69 +62,49 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     }
 
 
-def conclude(result: SweepResult) -> Conclusion:
-    """What the extra hop costs, and what stale tables cost."""
-    df = one_world(result.complete("all_messages", "redirects"))
-    moving, full = (df[df["part"] == part] for part in PARTS)
-    answers, columns, panels = [], {}, []
-    if len(full):
-        rates = full.groupby("way", sort=False)["throughput_ops_s"].median().rename(ROUTERS)
-        answer = f"Routing by {rates.idxmax()} serves the most, {shown(rates.max())} reads per second"
-        if len(others := rates.drop(rates.idxmax())):
-            answer += (
-                f"; the other ways reach {others.min() / rates.max():.0%} to {others.max() / rates.max():.0%} of that"
-            )
-        answers.append(
-            contenders(full, "way", "throughput_ops_s", highest=True).claim(
-                f"{answer} if every message costs the same CPU time.",
-                f"the router that serves the most ({shown(rates.max())} reads per second)",
-                lambda way: ROUTERS.get(way, way),
-            )
-        )
-        columns["most reads per second"] = only(statistic("throughput_ops_s"), part="saturation")
-        panels.append(pairs(full, "way", {"": "throughput_ops_s"}, title="Throughput of four data servers",
-                            x_label="reads per second"))  # fmt: skip
-    if len(moving):
-        calm, busy = moving["moves_per_s"].min(), moving["moves_per_s"].max()
-        stale = moving[moving["moves_per_s"] == busy].groupby("way", sort=False)["redirects"].median().rename(ROUTERS)
-        answers.append(
-            f"At {busy:g} moves per second, stale tables cost up to {shown(stale.max())} redirects per operation "
-            f"with routing by {stale.idxmax()}, and {shown(stale.min())} with {stale.idxmin()}."
-        )
-        columns |= {
-            "median latency": only(statistic("p50_s", "s"), part="moves", moves_per_s=calm),
-            "messages per operation": only(statistic("all_messages"), part="moves", moves_per_s=calm),
-            f"redirects per operation, {busy:g} moves/s": only(statistic("redirects"), part="moves", moves_per_s=busy),
-            f"p99, {busy:g} moves/s": only(statistic("p99_s", "s"), part="moves", moves_per_s=busy),
-        }
-        for metric, title, label, scale in (
-            ("redirects", "What stale routing tables cost", "redirects per 100 operations", 100.0),
-            ("p99_s", "Tail latency while partitions move", "p99 latency [ms]", 1e3),
-        ):
-            panels.append(lines(moving, "moves_per_s", metric, by="way", title=title, y_label=label, scale=scale,
-                                x_label="partitions moved per second, of 32"))  # fmt: skip
-    if not answers:
-        return Conclusion(answer="No trial was complete.")
-    return Conclusion(answer=" ".join(answers), table=compared(df, "way", columns, heading="who routes"), panels=panels)
+def lead(found: Findings) -> str:
+    """What the extra hop costs in throughput."""
+    client, server, few, many = (
+        found.of("throughput_ops_s", part="saturation", way=way).value
+        for way in ("client", "any server", "2 proxies", "8 proxies")
+    )
+    return (
+        f"Four servers serve {round(client, -2):,.0f} reads per second if clients route, {server / client:.0%} of that "
+        f"if any server does, {few / client:.0%} through 2 proxies and {many / client:.0%} through 8."
+    )
 
 
 sweep = Sweep(
     name="routing",
     question="Who should route a request to its shard: the client, any server, or a tier of proxies?",
     grid={
-        "part": list(PARTS),
+        "part": ["moves", "saturation"],
         "way": list(WAYS),
         "moves_per_s": [0.0, 2.0, 5.0, 10.0],
         "clients": [32],
         "rtt_s": [0.001],
     },
-    parts=PARTS,
     named=("way",),
     trial=trial,
     measure=measure,
     seeds=5,
     metric="p50_s",
-    conclude=conclude,
+    titles={"all_messages": "messages per operation", "redirects": "redirects per operation"},
+    parts={
+        "moves": Part(
+            "Under a light load, with and without moves",
+            ["p50_s", "p99_s", "all_messages", "redirects"],
+            axes=["way", "moves_per_s", "clients", "rtt_s"],
+            where={"moves_per_s": [0.0, 10.0]},
+        ),
+        "saturation": Part("The most reads that four data servers serve", ["throughput_ops_s"], axes=["way", "rtt_s"]),
+    },
+    lead=lead,
+    plots=[
+        {"kind": "bar", "x": "way", "y": "throughput_ops_s", "where": {"part": "saturation"}},
+        {"x": "moves_per_s", "y": "redirects", "by": "way", "where": {"part": "moves"}},
+        {"x": "moves_per_s", "y": "p99_s", "by": "way", "where": {"part": "moves"}},
+    ],
     axes={
         "part": "The experiment: moves runs a light load while partitions move, and saturation finds the highest "
         "throughput without moves.",

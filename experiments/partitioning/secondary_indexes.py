@@ -11,16 +11,11 @@ from statistics import mean
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
-import numpy.typing as npt
 
 from bench.faults.spec import Crash
 from bench.history.history import OK, READ, WRITE
 from bench.network import Constant, Mixture, Network
-from bench.results.answer import Comparison, shown
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.panels import lines, pairs
-from bench.sweep.subsets import one_world
+from bench.sweep import Findings, Model, Part, Sweep
 from bench.trial import Result, ServiceTimes, Trial
 from bench.units import nanoseconds
 from bench.workload.spec import Workload
@@ -28,8 +23,6 @@ from protocols.partitioning.indexed import ClientConfig
 from protocols.partitioning.indexed.placing import Placing
 
 if TYPE_CHECKING:
-    import pandas as pd
-
     from bench.trial.record import RunRecord
 
 SLOW = 0.01
@@ -56,15 +49,15 @@ NAMES = [f"n{at + 1}" for at in range(8)]
 # --- predictions -----------------------------------------------------------------------------------------------------
 
 
-def predicted_late(kind: str, servers: int, slow: float = SLOW) -> float:
+def predicted_late(query: str, servers: int, slow: float = SLOW) -> float:
     """Share of the queries that meet a slow exchange.
 
     >>> round(predicted_late("local", 100), 2)
     0.63
     """
-    if kind == "local":
+    if query == "local":
         return 1 - (1 - slow) ** servers
-    if kind == "local, asked again":
+    if query == "local, asked again":
         # A server is asked five times, say, before it is late, and would have to be slow each time.
         return 1 - (1 - slow ** (1 + int((LATE_S - 2 * FAST_S) / AGAIN_S))) ** servers
     # One server that has the index, then those that have the records: as many as a Poisson law says, if none has two.
@@ -105,6 +98,11 @@ def predicted_missed(flush_s: float, rate: float, changes: float) -> float:
     first = 1 / (1 + rate * flush_s)
     gathered = changes * flush_s
     return 1 - exp(-changes * base) * (first * exp(-gathered) + (1 - first) * (1 - exp(-gathered)) / gathered)
+
+
+def predicted_write_s(index: str) -> float:
+    """A round trip and a sync; a synchronous index adds another round trip and two syncs."""
+    return 4 * FAST_S + 3 * FSYNC_S if index == "sync" else 2 * FAST_S + FSYNC_S
 
 
 def victim() -> str:
@@ -174,220 +172,102 @@ def trial(
 
 
 def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
-    """What reads and writes took and which share was late; and how late the index was, by its own account and for those
-    who look up what they have just seen."""
+    """Which share of the reads and of the writes was late; and how late the index was, by its own account and for
+    those who look up what they have just seen."""
     spec, history = result.spec, record.history
 
-    def times(function: int) -> npt.NDArray[np.float64]:
-        chosen = (history.function == function) & (history.outcome == OK) & (history.invoked >= spec.warmup)
-        return (history.completed[chosen] - history.invoked[chosen]) / 1e9
-
-    reads, writes = times(READ), times(WRITE)
+    served = (history.function == READ) & (history.outcome == OK) & (history.invoked >= spec.warmup)
+    reads = (history.completed - history.invoked)[served] / 1e9
     begun = (history.invoked >= DOWN_AT_S * 1e9) & (history.function == WRITE)
     begun &= history.invoked < (DOWN_AT_S + DOWN_S - 0.2) * 1e9
     marks = [mark for mark in record.marks if spec.warmup <= mark.at < spec.duration]
     lags = [mark.fields["lag"] / 1e9 for mark in marks if mark.name == "applied"]
     missed = {(mark.node, mark.fields["operation"]) for mark in marks if mark.name == "missed"}
-    found: dict[str, float | None] = {
+    return {
         "late": float(np.mean(reads > LATE_S)),
         "held_up": float(np.mean((history.completed - history.invoked)[begun] > 0.1e9)),
         "missed": len(missed) / len(reads),
         "lag_s": mean(lags) if lags else None,
     }
-    for name, took in (("read", reads), ("write", writes)):
-        found |= {f"{name}_{q}_s": float(np.quantile(took, int(q[1:]) / 100)) for q in ("p50", "p99")}
-    return found
 
 
 # --- what follows ----------------------------------------------------------------------------------------------------
 
 
-HEDGED = "local index, hedged requests"
-KINDS = {
-    "local": "local index",
-    "local, asked again": HEDGED,
-    "global": "global synchronous index",
-    "sync": "global synchronous index",
-    "async": "global asynchronous index",
-}
-"""How sentences, tables and plots name the values of the axes ``query`` and ``index``."""
-SLOWER = f"queries slower than {shown(LATE_S, 's')}"
+def gathers(part: str, index: str, **_: Any) -> bool:
+    """Whether :func:`predicted_stale` applies to a cell."""
+    return part == "staleness" and index == "async"
 
 
-def summary(df: pd.DataFrame) -> tuple[str, Comparison]:
-    """One row per kind of index and one column per part; the answer names the extremes of the first two columns."""
-    df = df.copy()
-    queries, written, down, stale, few = (df[df["part"] == part] for part in PARTS)
-    written, stale = written if len(written) else few, stale if len(stale) else few
-    most = queries["servers"].max()
-    longest = stale["flush_s"] == stale.groupby("kind")["flush_s"].transform("max")
-    delay = shown(stale["flush_s"].max() if len(stale) else 0, "s")
-    parts = [
-        (f"{SLOWER} on {most} servers", queries[queries["servers"] == most], "late", "share", "mean"),
-        ("median write latency", written, "write_p50_s", "s", "median"),
-        ("writes that wait while one of 8 servers is down", down, "held_up", "share", "mean"),
-        (f"look-ups that miss, asynchronous updates every {delay}", stale[longest], "missed", "share", "mean"),
-    ]
-    columns, sentences = {}, []
-    for name, rows, metric, unit, how in parts:
-        if rows.empty:
-            continue
-        df[name] = rows[metric]
-        columns[name] = statistic(name, unit, how)
-        values = rows.groupby("kind", sort=False)[metric].agg(how)
-        values = values.drop(HEDGED, errors="ignore") if len(values) > 2 else values
-        found = f"The {'share of ' * (unit == 'share')}{name} is {shown(values.max(), unit)} with a {values.idxmax()}"
-        if values.min() < values.max():
-            found += f", and {shown(values.min(), unit)} with a {values.idxmin()}"
-        sentences.append(found + f", if {SLOW:.0%} of the exchanges are slow" * (metric == "late") + ".")
-    return " ".join(sentences[:2]), compared(df, "kind", columns, heading="index")
+def lead(found: Findings) -> str:
+    """What a global index saves queries and costs writes."""
+    most = max(each.point["servers"] for each in found.every("late", part="queries"))
+    local, spread = (found.of("late", query=each, servers=most) for each in ("local", "global"))
+    quick, slow = (found.of("write_p50_s", part="writes", index=each) for each in ("local", "sync"))
+    return (
+        f"On {most} servers with {SLOW:.0%} of the exchanges slow, {local} of the queries are slow with a local index "
+        f"and {spread} with a global synchronous one, whose writes take {slow} instead of {quick}."
+    )
 
 
-def gathering(flush_s: float) -> str:
-    """The flush interval as a clause, if there is one."""
-    return f" that gathers updates for {shown(flush_s, 's')}" if flush_s else ""
-
-
-def conclude(result: SweepResult) -> Conclusion:
-    """Each part beside its model."""
-    df = result.complete("lag_s")
-    df = df.assign(kind=[KINDS[name] for name in df["query"] + df["index"]])
-    queries, written, down, stale, few = (df[df["part"] == part] for part in PARTS)
-    details, panels = [], []
-    if len(queries):
-        queries = queries.assign(model=[predicted_late(row.query, row.servers) for row in queries.itertuples()])
-        common: dict[str, Any] = {"x_label": "servers", "by": "kind", "log_x": True}
-        panels += [
-            lines(
-                queries,
-                "servers",
-                "late",
-                model="model",
-                scale=100.0,
-                mean=True,
-                title="Slow queries",
-                caption=f"{SLOW:.0%} of the exchanges are slow.",
-                y_label=f"{SLOWER} [%]",
-                **common,
-            ),
-            lines(
-                queries,
-                "servers",
-                "read_p50_s",
-                scale=1e3,
-                title="Median latency of queries",
-                y_label="median query latency [ms]",
-                log_y=True,
-                **common,
-            ),
-            lines(
-                queries,
-                "servers",
-                "read_p99_s",
-                scale=1e3,
-                title="Tail latency of queries",
-                y_label="p99 query latency [ms]",
-                log_y=True,
-                **common,
-            ),
-        ]
-    if len(written):
-        hops = {"sync": 4 * FAST_S + 3 * FSYNC_S}
-        written = written.assign(model=[hops.get(index, 2 * FAST_S + FSYNC_S) for index in written["index"]])
-        messages = written.groupby("kind", sort=False)["messages_per_operation"].median()
-        details += [
-            f"With a {kind}, a write takes {count:.1f} messages between servers." for kind, count in messages.items()
-        ]
-        panels.append(
-            pairs(
-                written,
-                "kind",
-                {"simulated": "write_p50_s", "predicted": "model"},
-                scale=1e3,
-                title="Latency of writes",
-                x_label="median write latency [ms]",
-            )
-        )
-    if len(down):
-        down = down.assign(model=[predicted_held_up(index) for index in down["index"]])
-        panels.append(
-            pairs(
-                down,
-                "kind",
-                {"simulated": "held_up", "predicted": "model"},
-                scale=100.0,
-                title="Writes while one of eight servers is down",
-                x_label="writes that wait while 1 of 8 servers is down [%]",
-            )
-        )
-    if len(stale):
-        missed = stale.groupby(["kind", "flush_s"], sort=False)["missed"].mean()
-        details += [
-            f"With a {kind}{gathering(flush)}, {share:.1%} of the look-ups miss a record that was just read."
-            for (kind, flush), share in missed.items()
-        ]
-        late = stale[stale["index"] == "async"]
-        said = np.array([predicted_stale(flush) for flush in late["flush_s"]]).reshape(-1, 2)
-        late = late.assign(lag=said[:, 0], miss=said[:, 1])
-        common = {"x_label": "time for which updates are gathered [s]", "mean": True}
-        panels += [
-            lines(
-                late,
-                "flush_s",
-                "lag_s",
-                model="lag",
-                scale=1e3,
-                title="How late an asynchronous index is",
-                y_label="mean lag of the index [ms]",
-                **common,
-            ),
-            lines(
-                late,
-                "flush_s",
-                "missed",
-                model="miss",
-                scale=100.0,
-                title="Look-ups that miss what was just seen",
-                y_label="look-ups that miss a record [%]",
-                **common,
-            ),
-        ] * bool(len(late))
-    details += [
-        f"On three {'live' if runtime == 'ray' else 'simulated'} servers with a {kind}{gathering(flush)}, a write "
-        f"takes {shown(rows['write_p50_s'].median(), 's')} and {rows['missed'].mean():.1%} of the look-ups miss."
-        for (runtime, kind, flush), rows in few.groupby(["runtime", "kind", "flush_s"], sort=False)
-    ]
-    answer, table = summary(one_world(df))
-    return Conclusion(answer=answer, table=table, details=details, panels=panels)  # fmt: skip
-
-
-PARTS = {
-    "queries": ("query", "servers"),
-    "writes": ("index",),
-    "a server is down": ("index",),
-    "staleness": ("index", "flush_s"),
-    "three servers": ("index", "flush_s"),
-}
-"""The last one is small enough to be run live on one machine."""
 sweep = Sweep(
     name="secondary-indexes",
     question="Should a secondary index be local or global, and synchronous or asynchronous?",
     grid={
-        "part": list(PARTS),
+        "part": ["queries", "writes", "a server is down", "staleness", "three servers"],
         "query": list(QUERIES),
         "servers": [1, 2, 5, 10, 20, 50, 100],
         "index": ["local", "sync", "async"],
         "flush_s": [0.0, 0.01, 0.03, 0.1, 0.3],
         "duration_s": [5.0],
     },
-    parts=PARTS,
     where=lambda index, flush_s, **_: index in ("async", "") or not flush_s,  # only that one gathers updates
     live_where=lambda part, flush_s, **_: part == "three servers" and flush_s in (0.0, 0.1),
     trial=trial,
     measure=measure,
     seeds=5,
     metric="p50_s",
-    conclude=conclude,
+    titles={
+        "late": f"queries slower than {LATE_S * 1e3:g} ms",
+        "held_up": "writes that wait",
+        "missed": "look-ups that miss a record",
+        "lag_s": "mean lag of the index",
+    },
+    shares=["late", "held_up", "missed"],
+    parts={
+        "queries": Part("Queries on 100 servers", ["late"], axes=["query", "servers"], where={"servers": 100}),
+        "writes": Part("Writes", ["write_p50_s", "messages_per_operation"], axes=["index"]),
+        "a server is down": Part("While one of 8 servers is down", ["held_up"], axes=["index"]),
+        "staleness": Part(
+            "Look-ups of what was just read",
+            ["missed", "lag_s"],
+            axes=["index", "flush_s"],
+            where={"flush_s": [0.0, 0.3]},
+        ),
+        "three servers": Part(
+            "On three servers, which can run live",
+            ["write_p50_s", "missed"],
+            axes=["index", "flush_s"],
+            where={"flush_s": [0.0, 0.1]},
+        ),
+    },
+    lead=lead,
+    expected=[
+        Model("formula", "late", predicted_late, source="Dean and Barroso"),
+        Model("formula", "write_p50_s", lambda part, index: predicted_write_s(index) if part == "writes" else None),
+        Model("formula", "held_up", lambda part, index: predicted_held_up(index) if "down" in part else None),
+        Model("formula", "lag_s", lambda **cell: predicted_stale(cell["flush_s"])[0] if gathers(**cell) else None),
+        Model("formula", "missed", lambda **cell: predicted_stale(cell["flush_s"])[1] if gathers(**cell) else None),
+    ],
+    plots=[
+        *(
+            {"x": "servers", "y": metric, "by": "query", "where": {"part": "queries"}, "x_scale": "log"}
+            for metric in ("late", "read_p50_s", "read_p99_s")
+        ),
+        {"kind": "bar", "x": "index", "y": "write_p50_s", "where": {"part": "writes"}},
+        {"kind": "bar", "x": "index", "y": "held_up", "where": {"part": "a server is down"}},
+        {"x": "flush_s", "y": ["lag_s", "missed"], "where": {"part": "staleness", "index": "async"}},
+    ],
     axes={
         "part": "The experiment: queries measures look-ups by attribute when 1% of the exchanges are slow, writes "
         "measures write latency, and a server is down counts the writes that wait for it. Staleness counts look-ups "

@@ -13,9 +13,7 @@ from typing import TYPE_CHECKING, Any
 
 from bench.errors import UsageError
 from bench.network import Lognormal, Network
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.panels import one_world, pairs
+from bench.sweep import Findings, Sweep
 from bench.trial import Result, Trial
 from bench.units import listed, nanoseconds
 from bench.workload.choosing import zipf_bounds
@@ -33,6 +31,8 @@ RATE = 200
 """Simulated operations per second."""
 REST_S = 14.0
 PRODUCTS = {name.lower(): name for name in ("Vitess", "Citus", "MongoDB", "CockroachDB", "DynamoDB")}
+ALIKE = 0.03
+"""Products whose shares differ by less than this are named together."""
 WINDOW_S = 2.0
 """The busiest server is found for each window of this length, since a hot spot may wander."""
 
@@ -99,42 +99,25 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     shares = [max(each.values()) / each.total() for each in windows.values() if each.total()]
     return {
         "pieces": next((mark.fields["partitions"] for mark in reversed(marks) if mark.name == "spread"), None),
-        "fullest": max(held.values()) / count,
-        "busiest": median(shares) if shares else None,
+        "fullest_share": max(held.values()) / count,
+        "busiest_share": median(shares) if shares else None,
         "moved": sum(mark.fields["keys"] for mark in marks if mark.name == "taken") / count,
     }
 
 
-def conclude(result: SweepResult) -> Conclusion:
-    """Which presets spread the requests, for each order of keys."""
-    df = one_world(result.complete("pieces", "fullest", "busiest", "moved")).dropna(subset="busiest")
-    if df.empty:
-        return Conclusion(answer="No trial was complete.")
-    df = df.assign(preset=[PRODUCTS.get(name, name) for name in df["preset"]])
-    answers = []
-    for keys, rows in df.groupby("keys", sort=False):
-        busiest = rows.groupby("preset", sort=False)["busiest"].median()
-        ends = busiest.min(), busiest.max()
-        best, worst = (listed(list(busiest.index[(busiest - end).abs() < 0.03])) for end in ends)
-        answer = f"With {keys} keys, the busiest of four servers gets {busiest.min():.0%} of the requests under {best}"
-        answers.append(f"{answer}." if best == worst else f"{answer}, and {busiest.max():.0%} under {worst}.")
-    columns = {
-        "pieces": statistic("pieces"),
-        "data on the fullest server": statistic("fullest", "share"),
-        "requests at the busiest server": statistic("busiest", "share"),
-        "data moved / table": statistic("moved"),
-    }
-    orders = {f"{keys} keys": keys for keys in df["keys"].unique()}
-    panels = []
-    for metric, title, label in (
-        ("busiest", "Where the requests go", "requests at the busiest of four servers [%]"),
-        ("fullest", "Where the data is", "data on the fullest of four servers [%]"),
-        ("moved", "How much data moves", "data moved [% of the table]"),
-    ):
-        split = df.assign(**{keys: df[metric].where(df["keys"] == keys) for keys in orders.values()})
-        panels.append(pairs(split, "preset", orders, title=title, x_label=label, scale=100.0))
-    table = compared(df.sort_values("keys", kind="stable"), ["keys", "preset"], columns)
-    return Conclusion(answer=" ".join(answers), table=table, panels=panels)
+def lead(found: Findings) -> str:
+    """Which products spread the requests for ascending keys, and which do not."""
+    shares = found.every("busiest_share", keys="ascending")
+    least, most = min(shares), max(shares)
+    even, uneven = (
+        listed([PRODUCTS[each.point["preset"]] for each in shares if abs(each.value - end.value) < ALIKE])
+        for end in (least, most)
+    )
+    found.require(most.value - least.value > 2 * ALIKE)
+    return (
+        f"With ascending keys, the busiest of four servers gets about {least} of the requests under {even}, and "
+        f"{most} under {uneven}."
+    )
 
 
 sweep = Sweep(
@@ -150,8 +133,18 @@ sweep = Sweep(
     trial=trial,
     measure=measure,
     seeds=5,
-    metric="busiest",
-    conclude=conclude,
+    show=["busiest_share", "fullest_share", "pieces", "moved"],
+    metric="busiest_share",
+    titles={
+        "busiest_share": "requests at the busiest server",
+        "fullest_share": "data on the fullest server",
+        "moved": "data moved / table",
+    },
+    lead=lead,
+    plots=[
+        {"kind": "bar", "x": "preset", "y": metric, "by": "keys", "labels": PRODUCTS}
+        for metric in ("busiest_share", "fullest_share", "moved")
+    ],
     axes={
         "preset": "The product whose default way of sharding is simulated. MongoDB has a ranged shard key here.",
         "keys": "The order of keys. With ascending, keys are inserted in order and the newest is read, as with "

@@ -10,20 +10,13 @@ from itertools import pairwise
 from typing import TYPE_CHECKING, Any
 
 from bench.network import Constant, Network
-from bench.results.answer import shown
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import ahead
-from bench.sweep.panels import lines, pairs
-from bench.sweep.subsets import one_world, only
+from bench.sweep import Findings, Model, Part, Sweep
 from bench.trial import Result, ServiceTimes, Trial
 from bench.units import nanoseconds
 from bench.workload.choosing import zipf_bounds
 from bench.workload.spec import Workload
 
 if TYPE_CHECKING:
-    import pandas as pd
-
     from bench.trial.record import RunRecord
 
 SERVERS, KEYS = 8, 1000
@@ -56,9 +49,11 @@ def hottest(skew: float) -> float:
     return max(after - before for before, after in pairwise([0.0, *zipf_bounds(KEYS, skew)])) if skew else 1 / KEYS
 
 
-def predicted(store: str, skew: float) -> float:
+def predicted(store: str, skew: float) -> float | None:
     """Operations a second at which the busiest server has no time left, if ranges can be cut anywhere between keys."""
-    return 1 / WRITE_S if store == "range, never split" else 1 / (WRITE_S * max(1 / SERVERS, hottest(skew)))
+    if store == "range, split by load":
+        return 1 / (WRITE_S * max(1 / SERVERS, hottest(skew)))
+    return 1 / WRITE_S if store == "range, never split" else None
 
 
 def trial(part: str, store: str = "", skew: float = 0.0, size: int = 0, join: str = "") -> Trial:
@@ -111,144 +106,64 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
         taken = [mark for mark in record.marks if mark.name == "taken" and mark.at >= joined]
         found |= {
             "moves": len(taken),
-            "moved": sum(mark.fields["keys"] for mark in taken) / JOIN_KEYS,
+            "moved_share": sum(mark.fields["keys"] for mark in taken) / JOIN_KEYS,
             "moving_s": (max(mark.at for mark in taken) - joined) / 1e9 if taken else None,
             "fullest_before": [mark.fields["fullest"] for mark in spreads if mark.at < joined][-1],
         }
     return found
 
 
-FULLEST = {"fullest server / mean": statistic("fullest")}
-NAMES = {
-    "hash, 64 fixed": "64 hashed partitions",
-    "range, never split": "one range",
-    "range, split by size": "ranges split by size",
-    "range, split by load": "ranges split by load",
-    "64 fixed": "64 fixed partitions",
-    "split by size": "partitions split by size",
-    "8 a server": "8 partitions per server",
-    "32 a server": "32 partitions per server",
-}
-"""How sentences, tables and plots name the values of the axes ``store`` and ``join``."""
-MODELLED = ("range, never split", "range, split by load")
-"""The stores that can reach what :func:`predicted` says."""
+def lead(found: Findings) -> str:
+    """Throughput by the way to split, with the most skew."""
+    skew = max(each.point["skew"] for each in found.every("throughput_ops_s", part="load"))
+    by_load, by_size, hashed = (
+        found.of("throughput_ops_s", part="load", skew=skew, store=store)
+        for store in ("range, split by load", "range, split by size", "hash, 64 fixed")
+    )
+    return (
+        f"If neighbouring keys are hot and one gets {hottest(skew):.0%} of the writes, eight servers reach {by_load} "
+        f"with ranges split by load, {by_size} with ranges split by size, and {hashed} with fixed hashed partitions."
+    )
 
 
-def contrast(rows: pd.DataFrame) -> str:
-    """The highest and the lowest throughput; one range is left out where two other stores were tried."""
-    rates = rows.groupby("partitioning", sort=False)["throughput_ops_s"].median()
-    if len(several := rates.drop(NAMES["range, never split"], errors="ignore")) > 1:
-        rates = several
-    rows = rows[rows["partitioning"].isin(rates.index)]
-    fastest, slowest = (ahead(rows, "partitioning", "throughput_ops_s", highest=high) for high in (True, False))
-    if not fastest or not slowest:
-        return f"{shown(rates.min())} to {shown(rates.max())} operations per second, with no scheme clearly ahead"
-    text = f"{shown(rates.max())} operations per second with {fastest}"
-    return text + f", and {shown(rates.min())} with {slowest}" * (len(rates) > 1)
-
-
-def conclude(result: SweepResult) -> Conclusion:
-    """Throughput by way to split, and what a newcomer gets."""
-    df = one_world(result.complete("partitions", "fullest", "moved"))
-    df = df.assign(partitioning=[NAMES.get(row.store or row.join, "") for row in df.itertuples()])
-    load, insert, size, join = (df[df["part"] == part] for part in PARTS)
-    answers, columns, panels, table = [], {}, [], None
-    if len(load):
-        load = load.assign(
-            share=[100 * hottest(row.skew) for row in load.itertuples()],
-            model=[predicted(row.store, row.skew) if row.store in MODELLED else None for row in load.itertuples()],
-        )
-        most = load[load["share"] == load["share"].max()]
-        answers.append(
-            f"If neighbouring keys are hot and one gets {load['share'].max():.0f}% of the writes, eight "
-            f"servers reach {contrast(most)}."
-        )
-        for skew in (load["skew"].min(), load["skew"].max()):
-            name = f"operations per second, {shown(hottest(skew), 'share')} for one key"
-            columns[name] = only(statistic("throughput_ops_s"), part="load", skew=skew)
-        panels.append(
-            lines(
-                load,
-                "share",
-                "throughput_ops_s",
-                by="partitioning",
-                model="model",
-                title="Throughput when neighbouring keys are hot",
-                y_label="operations per second",
-                caption="In the model, no server is busier than it must be.",
-                model_label="best possible",
-                x_label="share of the writes that go to the hottest key [%]",
-            )
-        )
-    if len(insert):
-        answers.append(f"Ascending keys reach {contrast(insert)}.")
-        columns["operations per second, ascending keys"] = only(statistic("throughput_ops_s"), part="insert")
-        panels.append(
-            pairs(
-                insert,
-                "partitioning",
-                {"": "throughput_ops_s"},
-                title="Keys inserted in ascending order",
-                x_label="operations per second, with ascending keys",
-            )
-        )
-    if len(size):
-        largest = size[size["size"] == size["size"].max()]
-        answers.append(
-            f"A store of {size['size'].max():,} keys ends up in {shown(largest['partitions'].median())} partitions."
-        )
-        table = compared(size, "size", {"partitions": statistic("partitions"), **FULLEST}, heading="keys")
-        bounds = size.assign(model=size["size"] / SPLIT_KEYS)
-        panels.append(
-            lines(
-                bounds,
-                "size",
-                "partitions",
-                model="model",
-                title="Partitions of a growing store",
-                caption=f"A partition splits above {SPLIT_KEYS} keys. In the model, all are full.",
-                x_label="keys in the store",
-                y_label="partitions",
-                model_label="if all were full",
-            )
-        )
-    if len(join):
-        moved = join.groupby("partitioning", sort=False)["moved"].median()
-        answers += [f"With {way}, a fifth server gets {share:.0%} of the keys." for way, share in moved.items()]
-        table = compared(join, "partitioning", {"keys moved": statistic("moved", "share"), **FULLEST})
-        panels.append(
-            pairs(
-                join,
-                "partitioning",
-                {"": "moved"},
-                title="What a fifth server gets",
-                scale=100.0,
-                caption="Its fair share is 20%.",
-                x_label="keys moved to the fifth server [%]",
-            )
-        )
-    if columns:
-        table = compared(df[df["part"].isin(["load", "insert"])], "partitioning", columns)
-    return Conclusion(answer=" ".join(answers[:2]), table=table, details=answers[2:], panels=panels)  # fmt: skip
-
-
-PARTS = {"load": ("store", "skew"), "insert": ("store",), "size": ("size",), "join": ("join",)}
 sweep = Sweep(
     name="split-merge",
     question="Should partitions be fixed, split by size, or split by load?",
     grid={
-        "part": list(PARTS),
+        "part": ["load", "insert", "size", "join"],
         "store": list(STORES),
         "skew": [0.0, 0.6, 0.9, 1.2, 1.5],
         "size": [250, 500, 1000, 2000, 4000],
         "join": list(JOINS),
     },
-    parts=PARTS,
     trial=trial,
     measure=measure,
     seeds=5,
     metric="throughput_ops_s",
-    conclude=conclude,
+    titles={"fullest": "fullest server / mean", "moved_share": "keys moved to the fifth server"},
+    parts={
+        "load": Part(
+            "If keys are equally popular, and if neighbouring keys are hot",
+            ["throughput_ops_s"],
+            axes=["store", "skew"],
+            where={"skew": [0.0, 1.5]},
+        ),
+        "insert": Part("If new keys ascend", ["throughput_ops_s"], axes=["store"]),
+        "size": Part("A store that has grown", ["partitions", "fullest"], axes=["size"], where={"size": [250, 4000]}),
+        "join": Part("If a fifth server joins four", ["moved_share", "fullest"], axes=["join"]),
+    },
+    conditions=["skew"],
+    lead=lead,
+    expected=[
+        Model("best possible", "throughput_ops_s", predicted, source="no server is busier than it must be"),
+        Model("if all were full", "partitions", lambda size: size / SPLIT_KEYS),
+    ],
+    plots=[
+        {"x": "skew", "y": "throughput_ops_s", "by": "store", "where": {"part": "load"}},
+        {"kind": "bar", "x": "store", "y": "throughput_ops_s", "where": {"part": "insert"}},
+        {"x": "size", "y": "partitions", "where": {"part": "size"}},
+        {"kind": "bar", "x": "join", "y": "moved_share", "where": {"part": "join"}, "caption": "A fair share is 20%."},
+    ],
     axes={
         "part": "The experiment: load writes to neighbouring keys that are hot together, insert writes new keys in "
         "ascending order, size fills a store that splits by size, and join adds a fifth server to four.",

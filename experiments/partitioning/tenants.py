@@ -7,15 +7,13 @@ entries moves the tenant from the fullest to the emptiest server that narrows th
 from __future__ import annotations
 
 from bench.errors import UsageError
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.panels import lines
+from bench.sweep import Findings, Model, Part, Sweep
 from protocols.partitioning.directory import Directory
 from protocols.partitioning.hashing import hash_key
 
 
 def measured(tenants: int, servers: int, skew: float, entries: int, seed: int) -> dict[str, float]:
-    """The fullest server over the mean, the least that any placement can reach, and the share of the data moved."""
+    """The fullest server over the mean, and the share of the data moved."""
     if min(tenants, servers) < 1:
         raise UsageError("tenants and servers must be at least 1")
     sizes = {f"tenant-{seed}-{rank}": rank**-skew for rank in range(1, tenants + 1)}
@@ -37,36 +35,23 @@ def measured(tenants: int, servers: int, skew: float, entries: int, seed: int) -
         directory = directory.moving(best, emptiest)
     return {
         "fullest": placed()[-1][0] * servers / total,
-        "bound": max(1.0, max(sizes.values()) * servers / total),
-        "moved": sum(sizes[tenant] for tenant in directory.moved) / total,
+        "moved_share": sum(sizes[tenant] for tenant in directory.moved) / total,
     }
 
 
-def conclude(result: SweepResult) -> Conclusion:
+def lowest(tenants: int, servers: int, skew: float) -> float:
+    """The fullest server over the mean, below which no placement gets without splitting a tenant."""
+    sizes = [float(rank**-skew) for rank in range(1, tenants + 1)]
+    return max(1.0, max(sizes, default=0.0) * servers / (sum(sizes) or 1.0))
+
+
+def lead(found: Findings) -> str:
     """What the entries bring at the middle skew."""
-    df = result.complete().sort_values(["skew", "entries"])
-    if df.empty:
-        return Conclusion(answer="No trial was complete.")
-    skews = sorted(df["skew"].unique())
-    middle = df[df["skew"] == skews[len(skews) // 2]]
-    fullest = middle.groupby("entries")["fullest"].median()
-    bound = middle["bound"].median()
-    answer = (
-        f"If a directory places {fullest.index[-1]} tenants, the fullest server has {fullest.iloc[-1]:.2f} times the "
-        f"mean, against {fullest.iloc[0]:.2f} times with {fullest.index[0] or 'a hash alone'}. This assumes that the "
-        f"tenants' sizes have a skew of {middle['skew'].iloc[0]:g}"
+    placed, hashed = (found.of("fullest", skew=0.9, entries=each) for each in (20, 0))
+    return (
+        f"If the tenants' sizes have a skew of 0.9 and a directory places 20 of them, the fullest server has {placed} "
+        f"times the mean, against {hashed} times with a hash alone."
     )
-    answer += f", at which no directory gets below {bound:.2f} without splitting a tenant." if bound > 1 else "."
-    columns = {
-        "fullest server / mean": statistic("fullest", source="computed"),
-        "lowest possible": statistic("bound", source="computed"),
-        "data moved": statistic("moved", "share", source="computed"),
-    }
-    ends = df[df["entries"].isin([df["entries"].min(), df["entries"].max()])]
-    panel = lines(df, "entries", "fullest", by="skew", model="bound", title="What a directory brings over a hash",
-                  model_label="lowest possible without splitting a tenant", x_label="tenants placed by the directory",
-                  y_label="data on the fullest server / mean")  # fmt: skip
-    return Conclusion(answer=answer, table=compared(ends, ["skew", "entries"], columns), panels=[panel])
 
 
 sweep = Sweep(
@@ -76,7 +61,11 @@ sweep = Sweep(
     compute=measured,
     seeds=10,
     metric="fullest",
-    conclude=conclude,
+    titles={"fullest": "data on the fullest server / mean", "moved_share": "data moved"},
+    parts={"ends": Part("A hash alone, and 20 entries", ["fullest", "moved_share"], where={"entries": [0, 20]})},
+    lead=lead,
+    expected=[Model("lowest possible", "fullest", lowest, source="the largest tenant stays whole on one server")],
+    plots=[{"x": "entries", "y": "fullest", "by": "skew", "x_label": "tenants placed by the directory"}],
     axes={
         "tenants": "Number of tenants, such as customers, whose data stays together on one server.",
         "servers": "Number of servers.",

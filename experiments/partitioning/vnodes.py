@@ -9,14 +9,11 @@ import time
 
 import numpy as np
 
-from bench.sweep import Conclusion, Panel, Sweep, SweepResult
-from bench.sweep.panels import lines
+from bench.sweep import Model, Sweep
 from bench.theory.hashing import load_deviation
 from protocols.partitioning.measures import spread_of
 from protocols.partitioning.ring import Ring, even_tokens
 
-SHOWN = (10, 100, 300)
-"""Of the numbers of nodes, those in the figures."""
 EVEN = 1.2
 """The load of the fullest node over the mean, up to which a ring counts as even."""
 LOOKUPS = 200_000
@@ -37,7 +34,6 @@ def ring(nodes: int, tokens: int, allocation: str, seed: int) -> dict[str, float
     took = time.thread_time() - began
     return {
         "deviation": balance.deviation,
-        "formula": load_deviation(nodes, tokens) if allocation == "random" else None,
         "peak": balance.peak,
         "joins_move": made.moved(made.adding(f"r{number}-new")) * (nodes + 1),
         "leaves_move": made.moved(made.removing(names[nodes // 2])) * nodes,
@@ -45,29 +41,6 @@ def ring(nodes: int, tokens: int, allocation: str, seed: int) -> dict[str, float
         "node_bytes": (made.tokens.nbytes + made.owners.nbytes) / nodes,
         "lookup_ns": took / LOOKUPS * 1e9,
     }
-
-
-def conclude(result: SweepResult) -> Conclusion:
-    """What the choice assumes, and the balance over the tokens beside its formula."""
-    df = result.complete()
-    sizes = sorted(df["nodes"].unique())
-    # three numbers of nodes have room: the usual ones, else the smallest, the middle one and the largest
-    shown = [size for size in SHOWN if size in sizes] or [sizes[0], sizes[len(sizes) // 2], sizes[-1]]
-    df = df[df["nodes"].isin(shown)]
-    df = df.assign(ring=[f"{nodes} nodes, {how}" for nodes, how in zip(df["nodes"], df["allocation"], strict=True)])
-
-    def panel(column: str, title: str, y_label: str, model: str = "", log_y: bool = False) -> Panel:
-        return lines(df, "tokens", column, by="ring", model=model, title=title, x_label="tokens per node",
-                     y_label=y_label, log_x=True, log_y=log_y, mean=True)  # fmt: skip
-
-    return Conclusion(
-        answer="This assumes one replica per key, and that no node is replaced.",
-        panels=[
-            panel("peak", "How full the fullest node is", "load of the fullest node / mean"),
-            panel("deviation", "How much shares vary", "standard deviation of the load / mean", "formula", True),
-            panel("lookup_ns", "How long a look-up takes in a batch", "time per look-up [ns]"),
-        ],
-    )
 
 
 sweep = Sweep(
@@ -84,12 +57,33 @@ sweep = Sweep(
     live_instead="bench sweep ring vnodes=1,16",
     seeds=10,
     metric="peak",
-    conclude=conclude,
+    stated=["Each key has one replica, and no node is replaced."],
+    expected=[
+        Model(
+            "formula",
+            "deviation",
+            lambda nodes, tokens, allocation: load_deviation(nodes, tokens) if allocation == "random" else None,
+        )
+    ],
+    plots=[
+        {
+            "x": "tokens",
+            "y": metric,
+            "by": ["nodes", "allocation"],
+            "where": {"nodes": [10, 100, 300]},
+            "statistic": "mean",
+            "x_scale": "log",
+            "y_scale": scale,
+        }
+        for metric, scale in (("peak", "linear"), ("deviation", "log"), ("lookup_ns", "linear"))
+    ],
     choose=("tokens", "allocation"),
     want=f"peak <= {EVEN}, then node_bytes",
     show=("joins_move",),
     titles={
         "peak": "load of the fullest node / mean",
+        "deviation": "standard deviation of the load / mean",
+        "lookup_ns": "time per look-up [ns]",
         "node_bytes": "number of bytes per node",
         "joins_move": "keys moved by a join / fair share",
     },

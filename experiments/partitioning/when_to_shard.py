@@ -10,29 +10,26 @@ from typing import TYPE_CHECKING, Any
 
 from bench.errors import UsageError
 from bench.network import Constant, Network
-from bench.results.answer import Metric, number, shown, words
-from bench.sweep import Conclusion, Panel, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.panels import lines, one_world
+from bench.sweep import Findings, Model, Part, Sweep
 from bench.trial import Result, ServiceTimes, Trial
-from bench.units import nanoseconds
+from bench.units import listed, nanoseconds
 from bench.workload.spec import Call, Workload
 
 if TYPE_CHECKING:
     import pandas as pd
-    from matplotlib.figure import Figure
 
     from bench.trial.record import RunRecord
 
 CAPACITY, GROWTH = 400, 100
 """In simulated keys, and in keys per second."""
-SIZES = range(30, 151, 5)
-"""Sizes of the table at which the fullest server is noted, in percent of a server."""
+FINAL_SIZE = 1.5
+"""The size to which the table grows, in servers."""
+MESSAGE_S = 0.0002
+"""The CPU time of a message where throughput is measured. A read takes two."""
 HOP_S = 0.00001
 READS = (("read", 0.998), ("write", 0.002))
 """Few writes, so that the CPU limits the throughput, and not the wait for the disk."""
 SETTING = ["preset", "move_mb_per_s", "capacity_gb", "growth_gb_per_day", "lead_days"]
-PARTS = {"growth": (*SETTING, "begin_at"), "throughput": ("servers",)}
 
 
 def growing(preset: str, begin_at: float, move_mb_per_s: float, capacity_gb: float, growth_gb_per_day: float,
@@ -46,7 +43,7 @@ def growing(preset: str, begin_at: float, move_mb_per_s: float, capacity_gb: flo
         raise UsageError(
             f"move_mb_per_s {move_mb_per_s:g} is out of range: above the growth, {least:.3g} MB per second"
         )
-    count = CAPACITY * SIZES[-1] // 100
+    count = round(CAPACITY * FINAL_SIZE)
     calls = []
     for key in range(count):
         at = nanoseconds(key / GROWTH)
@@ -82,7 +79,7 @@ def trial(part: str, servers: int = 0, **setting: Any) -> Trial:
         duration=nanoseconds(0.8),
         warmup=nanoseconds(0.2),
         network=Network(latency=Constant(nanoseconds(0.0005))),
-        service=ServiceTimes(message=nanoseconds(0.0002), byte=0.0, wakeup=0),
+        service=ServiceTimes(message=nanoseconds(MESSAGE_S), byte=0.0, wakeup=0),
         params={"preset": "citus", "routing": "client", "retry_s": 1.0},
         workload=Workload(clients=32, threads=2 * servers, keys=2000, mix=READS),
         invariants=False,
@@ -90,108 +87,38 @@ def trial(part: str, servers: int = 0, **setting: Any) -> Trial:
 
 
 def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
-    """The fill of the fullest server: its peak, and its value at each of ``SIZES``."""
+    """The highest fill that any server reached."""
     if not result.spec.workload.script:
         return {}
-    fills = [(mark.at, mark.fields["keys"] / CAPACITY) for mark in record.marks if mark.name == "holds"]
-    found: dict[str, float | None] = {"peak": max(fill for at, fill in fills if at <= record.load_end)}
-    for size in SIZES:
-        reached = nanoseconds(size / 100 * CAPACITY / GROWTH)
-        found[f"fill_{size}"] = max(fill for at, fill in fills if abs(at - reached) <= nanoseconds(0.011))
-    return found
+    held = [mark.fields["keys"] for mark in record.marks if mark.name == "holds" and mark.at <= record.load_end]
+    return {"peak_share": max(held) / CAPACITY}
 
 
-def latest(rows: pd.DataFrame) -> float:
-    """The highest ``begin_at`` up to which no trial filled a server; 0 if there is none."""
-    full = rows[rows["peak"] >= 1]["begin_at"]
-    return float(max(rows[rows["begin_at"] < min(full, default=float("inf"))]["begin_at"], default=0.0))
+def deadline(rows: pd.DataFrame) -> str:
+    """The highest ``begin_at`` up to which no trial filled a server, in words."""
+    full = rows[rows["peak_share"] >= 1]["begin_at"]
+    in_time = rows[rows["begin_at"] < min(full, default=float("inf"))]["begin_at"]
+    return f"by {in_time.max():.0%}" if len(in_time) else f"before {full.min():.0%}"
 
 
-def deadline(rows: pd.DataFrame) -> Metric:
-    """:func:`latest` as a cell."""
-    return number(latest(rows), "share", "simulated") if latest(rows) else words("earlier than any tried")
-
-
-def peak(rows: pd.DataFrame) -> Metric:
-    """The fullest that a server gets if sharding begins at :func:`latest`."""
-    return statistic("peak", "share", "max")(rows[rows["begin_at"] == latest(rows)])
-
-
-def fills(rows: pd.DataFrame, *, over_time: bool) -> Panel:
-    """The peak by when sharding begins, or the fullest server as the table grows after the earliest beginning."""
-
-    def draw() -> Figure:
-        from bench.report.plots import curves
-
-        drawn = []
-        for label, mine in rows.groupby("way", sort=False):
-            if over_time:
-                first = mine[mine["begin_at"] == rows["begin_at"].min()]
-                drawn.append((str(label), list(SIZES), [100 * first[f"fill_{size}"].median() for size in SIZES]))
-            else:
-                peaks = 100 * mine.groupby("begin_at")["peak"].median()
-                drawn.append((str(label), [100 * at for at in peaks.index], peaks.tolist()))
-        x_label = "size of the table [% of one server]" if over_time else "fill at which sharding begins [%]"
-        y_label = "fullest server [% of capacity]" if over_time else "peak fill [% of capacity]"
-        figure = curves(drawn, x_label=x_label, y_label=y_label)
-        axes = figure.axes[0]
-        top = max(110, axes.get_ylim()[1])
-        axes.axhspan(100, top, color="#fbe3dc", linewidth=0, zorder=0)
-        axes.set_ylim(top=top)
-        axes.annotate("out of space", (0.02, 0.89), xycoords="axes fraction")
-        return figure
-
-    early = f"The fullest server if sharding begins at {rows['begin_at'].min():.0%}"
-    caption = "In the shaded area a real server would refuse writes."
-    return Panel(title=early if over_time else "When sharding must begin", caption=caption, draw=draw)
-
-
-def conclude(result: SweepResult) -> Conclusion:
-    """The latest fill at which to begin with the slowest move, and the gain in throughput."""
-    df = one_world(result.complete("peak"))
-    growth, scaling = (df[df["part"] == part] for part in PARTS)
-    answers, details, panels, table = [], [], [], None
-    if len(growth):
-        growth = growth.assign(way=[f"{row.preset}, {row.move_mb_per_s:g} MB/s" for row in growth.itertuples()])
-        hardest = growth
-        for axis, end in zip(SETTING[1:], ("min", "min", "max", "max"), strict=True):
-            hardest = hardest[hardest[axis] == hardest[axis].agg(end)]
-        row = hardest.iloc[0]
-        by = " and ".join(
-            f"{f'by {latest(rows):.0%}' if latest(rows) else f'before {rows.begin_at.min():.0%}'} full with {preset}"
-            for preset, rows in hardest.groupby("preset", sort=False)
-        )
-        answers.append(
-            f"Begin to shard {by}, if a server of {shown(row.capacity_gb)} GB gains {shown(row.growth_gb_per_day)} GB "
-            f"per day, data moves at {row.move_mb_per_s:g} MB/s and the first byte moves after {row.lead_days:g} days."
-        )
-        others = [axis for axis in SETTING[2:] if growth[axis].nunique() > 1]
-        columns = {
-            "begin by this fill": deadline,
-            "peak fill if begun then": peak,
-        }
-        table = compared(growth, ["way", *others], columns, heading=", ".join(["preset, speed of a move", *others]))
-        panels += [fills(growth, over_time=False), fills(growth, over_time=True)]
-    if len(scaling):
-        scaling = scaling.assign(servers=scaling["servers"].astype(int))
-        rates = scaling.groupby("servers")["throughput_ops_s"].median()
-        answers.append(
-            f"With evenly used keys, {rates.index[-1]} servers serve {shown(rates.iloc[-1] / rates.iloc[0])} times the "
-            f"requests of {rates.index[0]}."
-        )
-        details = [f"Throughput with servers={count}: {shown(rate)} per second." for count, rate in rates.items()]
-        table = table or compared(scaling, "servers", {"reads per second": statistic("throughput_ops_s")})
-        linear = scaling.assign(model=scaling["servers"] * rates.iloc[0] / rates.index[0])
-        panels.append(lines(linear, "servers", "throughput_ops_s", model="model", title="Throughput beyond one server",
-                            caption="The model is linear growth.", y_label="reads per second"))  # fmt: skip
-    return Conclusion(answer=" ".join(answers) or "No trial was complete.", table=table, details=details, panels=panels)
+def lead(found: Findings) -> str:
+    """The latest fill at which to begin in the hardest of the cases that were tried."""
+    rows = found.trials(part="growth")
+    for axis, end in zip(SETTING[1:], ("min", "min", "max", "max"), strict=True):
+        rows = rows[rows[axis] == rows[axis].agg(end)]
+    case = rows.iloc[0]
+    by = [f"{deadline(own)} full with {preset}" for preset, own in rows.groupby("preset", sort=False)]
+    return (
+        f"Begin to shard {listed(by)}, if a server of {case.capacity_gb:,g} GB gains {case.growth_gb_per_day:g} GB per "
+        f"day, data moves at {case.move_mb_per_s:g} MB/s and the first byte moves after {case.lead_days:g} days."
+    )
 
 
 sweep = Sweep(
     name="when_to_shard",
     question="How full may the one server of a growing table get before sharding has to begin?",
     grid={
-        "part": list(PARTS),
+        "part": ["growth", "throughput"],
         "preset": ["vitess", "citus"],
         "move_mb_per_s": [1.0, 10.0],
         "begin_at": [0.5, 0.55, 0.6, 0.65, 0.7, 0.75, 0.8, 0.85, 0.9, 0.95],
@@ -200,13 +127,36 @@ sweep = Sweep(
         "lead_days": [3.0],
         "servers": [1, 2, 4, 8],
     },
-    parts=PARTS,
     named=("preset",),
     trial=trial,
     measure=measure,
     seeds=5,
     metric="throughput_ops_s",
-    conclude=conclude,
+    titles={"peak_share": "peak fill"},
+    parts={
+        "growth": Part(
+            "If data moves at 1 MB/s",
+            ["peak_share"],
+            axes=[*SETTING, "begin_at"],
+            where={"move_mb_per_s": 1.0},
+        ),
+        "throughput": Part("With evenly used keys", ["throughput_ops_s"], axes=["servers"]),
+    },
+    conditions=["preset"],
+    lead=lead,
+    expected=[Model("linear growth", "throughput_ops_s", lambda servers: servers / (2 * MESSAGE_S))],
+    plots=[
+        {
+            "x": "begin_at",
+            "y": "peak_share",
+            "by": ["preset", "move_mb_per_s"],
+            "where": {"part": "growth"},
+            "x_label": "fill at which sharding begins",
+            "caption": "Above 100%, a real server would refuse writes.",
+        },
+        {"kind": "heat", "x": "begin_at", "by": "move_mb_per_s", "y": "peak_share", "where": {"part": "growth"}},
+        {"x": "servers", "y": "throughput_ops_s", "where": {"part": "throughput"}},
+    ],
     axes={
         "part": "The experiment: growth lets a table outgrow its server while a second one is added, and throughput "
         "saturates one to eight servers.",

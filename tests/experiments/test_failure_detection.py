@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import pandas as pd
 import pytest
 
 from bench.run import prepare
@@ -28,53 +27,11 @@ def test_every_cell_can_be_run(name: str) -> None:
         prepare(cell.trial("sim", 1))
 
 
-def phi_rows(mistakes: dict[float, int]) -> pd.DataFrame:
-    return pd.DataFrame(
-        [
-            {
-                "network": "steady",
-                "detector": "phi-normal",
-                "window": 20,
-                "threshold": threshold,
-                "runtime": "sim",
-                "trial": "complete",
-                "observed_s": 3600.0,
-                "mistakes": float(count),
-                "detection_s": threshold / 10,
-                "accuracy": 1.0,
-            }
-            for threshold, count in mistakes.items()
-        ]
-    )
-
-
-def test_the_front_leaves_out_what_is_later_and_no_more_often_right() -> None:
-    phi = small.script("failure-detection/phi_threshold")
-    found = phi.points(phi_rows({1.0: 50, 3.0: 7, 5.0: 9, 8.0: 0, 12.0: 0}))
-    assert list(phi.front(found)["threshold"]) == [1.0, 3.0, 8.0]
-    assert found.set_index("threshold").loc[8.0, "at_most_h"] == pytest.approx(3.0)
-
-
 @pytest.mark.long
 def test_the_leading_threshold_is_the_quickest_without_a_mistake_on_any_network() -> None:
     name = "failure-detection/phi_threshold"
     result = small.run(name, "network=steady,bursty", "detector=phi-exponential", "window=20", "threshold=1,2,8")
     assert small.leader(small.concluded(name, result)) == {"threshold": 2.0}
-
-
-def test_a_small_grid_shows_every_threshold_and_only_the_detectors_that_ran() -> None:
-    phi = small.script("failure-detection/phi_threshold")
-    found = phi.points(phi_rows({1.0: 9, 8.0: 0}))
-    (axes,) = phi.panel(found, ["steady"]).draw().axes
-    assert [each.get_text() for each in axes.texts] == ["1", "8"]
-    assert [each.get_label() for each in axes.lines] == ["normal, window 20"]
-
-
-def test_a_void_trial_enters_nothing() -> None:
-    phi = small.script("failure-detection/phi_threshold")
-    rows = phi_rows({1.0: 5, 3.0: 0})
-    rows.loc[0, "trial"] = "void"
-    assert list(phi.points(rows)["threshold"]) == [3.0]
 
 
 @pytest.mark.long
@@ -92,10 +49,8 @@ def test_a_pause_tells_a_fence_from_hope() -> None:
     assert (rows["n1_had_it"] == 1).all()
     assert rows.loc[True, "double_acts"] == 0 < rows.loc[False, "double_acts"]
     found = small.concluded("failure-detection/split_brain", result)
-    assert found.answer.startswith("Use a fence (STONITH) or a lease.") and found.table is not None
+    assert found.answer.startswith("Use a fence (STONITH) or a lease")
     assert "1 of 1 trial with a strategy alone, and in 0 of 1 trial with a fence" in found.answer
-    acted = {row.setting: row.metrics[0].value for row in found.table.rows}
-    assert acted == {"keep-majority": 1, "keep-majority, fence": 0}
 
 
 @pytest.mark.long

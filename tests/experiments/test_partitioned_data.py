@@ -13,12 +13,12 @@ def test_a_hot_key_costs_its_share_and_salts_move_the_cost_to_reads() -> None:
     result = small.run(name, "duration_s=0.6", "skew=0.5,1.9", "salts=1,8", "ttl_s=0,0.1")
     hot, df = small.script(name), result.complete()
     for row in df.to_dict("records"):
-        if (said := hot.model(row)) is not None:
+        if (said := hot.model(**row)) is not None:
             assert row["served_ops_s"] == pytest.approx(said, rel=0.15), row
     salted = df[(df["part"] == "salts") & (df["cut"] == 0)].set_index(["writes", "salts"])["served_ops_s"]
     assert salted[1.0, 8] > 1.3 * salted[1.0, 1] and salted[0.0, 8] < 0.5 * salted[0.0, 1]
     cached = df[df["part"] == "cache"].set_index("ttl_s")
-    assert cached.loc[0.0, "stale"] == 0 < cached.loc[0.1, "stale"] < hot.predicted_stale(0.1)
+    assert cached.loc[0.0, "stale_share"] == 0 < cached.loc[0.1, "stale_share"] < hot.predicted_stale(0.1)
     assert cached.loc[0.1, "busiest_ops_s"] < 0.6 * cached.loc[0.0, "busiest_ops_s"]
     inserts = df[df["part"] == "keys in order"].set_index("insert")["served_ops_s"]
     assert inserts["hash"] > 5 * inserts["range"]
@@ -59,12 +59,15 @@ def test_joins_move_what_the_model_says_and_agree_with_pandas() -> None:
     name = "partitioning/joins"
     result = small.run(name, "left=400", "workers=4", "ratio=1,2,4,8", "copies=8", "skew=0,1.5", "width=4,256")
     df = result.complete()
+    joins = small.script(name)
+    models = {model.metric: model for model in joins.sweep.expected}
     for part, figure in (("joins", "moved"), ("changes", "written"), ("scans", "asked")):
         rows = df[df["part"] == part]
-        assert list(rows[figure]) == pytest.approx(list(rows["model"]), rel=0.12), part
+        said = [models[figure].at(row)[0] for row in rows.to_dict("records")]
+        assert said and list(rows[figure]) == pytest.approx(said, rel=0.12), part
     skews = df[df["part"] == "skew"].set_index(["way", "skew"])["busiest"]
     assert skews["repartition", 1.5] > 1.7 > skews["broadcast", 1.5]
-    scans = df[df["part"] == "scans"].set_index(["placement", "width"])["late"]
+    scans = df[df["part"] == "scans"].set_index(["placement", "width"])["late_share"]
     assert scans["hash", 4] > 4 * scans["range", 4]
-    answer = small.concluded(name, result).answer
-    assert answer.startswith("On 4 workers, broadcast the smaller table if the other is more than 3.0 times as large")
+    assert joins.crossover(df[df["part"] == "joins"], "moved") == pytest.approx(4 - 1, abs=0.05)
+    small.concluded(name, result)

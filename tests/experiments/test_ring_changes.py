@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.experiments.small import run, script
+from tests.experiments.small import concluded, run
 
 
 @pytest.mark.long
@@ -14,4 +14,5 @@ def test_a_join_has_more_senders_than_a_leave_and_a_replacement_moves_twice_the_
     assert df["senders"].to_dict() == {"join": 6, "leave": 1, "replace": 5}
     assert df["change_s"]["leave"] > 3 * df["change_s"]["join"]
     assert df["moved"].to_dict() == pytest.approx({"join": 1, "leave": 1, "replace": 2}, rel=0.15)
-    assert "0 operations failed and 0 were lost" in script("partitioning/ring_changes").conclude(result).answer
+    assert (df[["errors", "lost_writes", "stale_reads"]] == 0).all(axis=None)
+    concluded("partitioning/ring_changes", result)

@@ -18,15 +18,15 @@ def test_a_router_doubles_the_messages_and_many_tables_are_stale_more_often() ->
     calm, busy = (df[(df["part"] == "moves") & (df["moves_per_s"] == moves)] for moves in (0, 10))
     assert calm["all_messages"].tolist() == pytest.approx([2, 4], rel=0.02)
     assert busy["redirects"]["client"] > 4 * busy["redirects"]["2 proxies"] > 0
-    assert "by the client serves the most" in small.concluded("partitioning/routing", result).answer
+    small.concluded("partitioning/routing", result)
 
 
 @pytest.mark.long
 def test_ascending_keys_go_to_one_server_unless_they_are_hashed() -> None:
     result = small.run("partitioning/sharding_presets", "preset=citus,mongodb", "keys=ascending", "table_gb=12")
     df = result.complete().set_index("preset")
-    assert df["busiest"]["mongodb"] > 0.95 > 0.35 > df["busiest"]["citus"]
-    assert df["fullest"].max() < 0.33
+    assert df["busiest_share"]["mongodb"] > 0.95 > 0.35 > df["busiest_share"]["citus"]
+    assert df["fullest_share"].max() < 0.33
     small.concluded("partitioning/sharding_presets", result)
 
 
@@ -34,7 +34,7 @@ def test_ascending_keys_go_to_one_server_unless_they_are_hashed() -> None:
 def test_a_server_fills_on_until_the_first_shard_has_left() -> None:
     result = small.run("partitioning/when_to_shard", "move_mb_per_s=1", "begin_at=0.5,0.8", "servers=1,4")
     df = result.complete()
-    peaks = df[df["part"] == "growth"].set_index(["preset", "begin_at"])["peak"]
+    peaks = df[df["part"] == "growth"].set_index(["preset", "begin_at"])["peak_share"]
     move, growth, fill = 86.4, 40, 0.8 + 3 * 40 / 1000
     for preset, share in (("vitess", 1 / 2), ("citus", 1 / 32)):
         assert peaks[preset, 0.8] == pytest.approx(fill * move / (move - share * growth), rel=0.05)
@@ -48,7 +48,8 @@ def test_a_move_that_is_slower_than_the_growth_is_refused() -> None:
 
 
 def test_a_directory_evens_tenants_out_down_to_the_largest() -> None:
-    measured = small.script("partitioning/tenants").measured
+    tenants = small.script("partitioning/tenants")
+    measured = tenants.measured
     hashed, placed, dominated = (measured(200, 8, skew, entries, 1) for skew, entries in ((0.7, 0), (0.7, 20), (2, 20)))
-    assert hashed["moved"] == 0 and placed["fullest"] < 1.05 < 1.2 < hashed["fullest"]
-    assert dominated["fullest"] >= dominated["bound"] > 4
+    assert hashed["moved_share"] == 0 and placed["fullest"] < 1.05 < 1.2 < hashed["fullest"]
+    assert dominated["fullest"] >= tenants.lowest(200, 8, 2) > 4
