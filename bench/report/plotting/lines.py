@@ -103,7 +103,7 @@ def _draw_points(place: Place, points: pd.DataFrame, plot: Plot, bottom: Bottom,
             hollow = {"marker": styles["markers"][point["line"]], "mfc": look.paper, "mec": colour, "mew": 0.9}
             axes.plot(x, y, ms=look.font * 0.45, zorder=5, scalex=False, scaley=False, **hollow)
         drawn += [marks.draw(axes, x, y, flag, look) for flag in flags]
-    if plot.x_metric is not None and plot.x not in LOADS and len(exact):
+    if plot.x_metric is not None and plot.x and plot.x not in LOADS and len(exact):
         _name_points(place, exact, plot, look)
     return drawn
 

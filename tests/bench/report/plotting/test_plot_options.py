@@ -45,6 +45,12 @@ def test_bars_have_the_mean_in_the_unit_of_their_label() -> None:
     assert [each.get_text() for each in axes.get_xticklabels()] == ["three", "5"]
 
 
+def test_one_metric_against_another_has_a_dot_for_each_line_of_one_cell() -> None:
+    result = swept([({"nodes": 3}, cell(p99=0.01)), ({"nodes": 5}, cell(p99=0.02))])
+    (axes,) = bench.plot(result, x="p50", y="p99", by="nodes", y_label="tail (s)").axes
+    assert {0.01, 0.02} <= {round(float(y), 6) for line in axes.lines for y in line.get_ydata()}
+
+
 @pytest.mark.parametrize("groups", [3, 6])
 @pytest.mark.parametrize("label", ["raft_with_leases_and_batching", "EgalitarianPaxosThriftyQuorum"])
 def test_a_long_label_is_broken_and_leaves_the_bars_their_room(label: str, groups: int) -> None:
