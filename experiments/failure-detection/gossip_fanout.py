@@ -14,7 +14,7 @@ from bench.network import Constant, Network
 from bench.runtime.sim.world import World
 from bench.sweep import Findings, Model, Part, Sweep
 from bench.trial import ServiceTimes
-from protocols.gossip import Client, ClientConfig, GossipConfig, Server
+from protocols.gossip import Client, ClientConfig, GossipConfig, Server, formulas
 from protocols.requests import Write
 
 MS = 1_000_000
@@ -90,6 +90,7 @@ def epidemic(way: str, members: int, seed: int) -> dict[str, float | None]:
     heard = [mark.at for mark in world.marks if mark.name == "heard"]
     return {
         "residue": 1 - len(heard) / members,
+        "formula": formulas.residue_of_traffic(Counting.sent / members) if config.rumors == "push" else None,
         "traffic": None if config.rumors == "off" else Counting.sent / members,
         "rounds": float(max(0, max(heard) - origin) // PERIOD + 1),
     }
@@ -134,11 +135,15 @@ sweep = Sweep(
     metric="residue",
     titles={
         "residue": "members that never hear",
+        "formula": "the same, predicted from the traffic",
         "traffic": "updates sent per member",
         "rounds": "rounds until the last one hears",
     },
-    shares=["residue"],
-    parts={"large": Part("With 1,000 members", ["residue", "traffic", "rounds"], where={"members": 1000})},
+    shares=["residue", "formula"],
+    parts={
+        "reach": Part("Rumors among 1,000 members", ["residue", "formula"], where={"members": 1000, "way": RUMORS}),
+        "cost": Part("The cost and the time, with 1,000 members", ["traffic", "rounds"], where={"members": 1000}),
+    },
     lead=lead,
     stated=["A rumor can die out before everyone has heard it, so back it with anti-entropy."],
     biases=["The paper gives means. The table has medians of the updates and of the rounds, and the plots have means."],
@@ -150,6 +155,7 @@ sweep = Sweep(
             "by": "way",
             "where": {"members": 1000, "way": RUMORS},
             "statistic": "mean",
+            "x_scale": "linear",
             "y_scale": "log",
             "caption": "For push, theory predicts that exp(-updates per member) of the members never hear.",
         },

@@ -108,8 +108,10 @@ sweep = Sweep(
             ["double_acts", "killed", "unavailable_s"],
             where={"shape": "1 | 2345"},
         ),
-        "paused": Part(
-            "If it is paused, without a fence", ["double_acts"], where={"shape": "1 paused", "fence": False}
+        "unfenced": Part(
+            "Without a fence, if the sides overlap or the active server is paused",
+            ["double_acts"],
+            where={"shape": ["12 (3) 45", "1 paused"], "fence": False},
         ),
     },
     lead=lead,
