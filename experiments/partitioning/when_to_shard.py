@@ -154,7 +154,6 @@ sweep = Sweep(
             "x_label": "fill at which sharding begins",
             "caption": "Above 100%, a real server would refuse writes.",
         },
-        {"kind": "heat", "x": "begin_at", "by": "move_mb_per_s", "y": "peak_share", "where": {"part": "growth"}},
         {"x": "servers", "y": "throughput_ops_s", "where": {"part": "throughput"}},
     ],
     axes={
