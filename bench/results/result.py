@@ -352,7 +352,7 @@ class Conclusion:
         answer: two sentences, computed from the data: what to choose, and what that assumes. They begin the report and
             end the terminal's output. Further sentences move to the details.
         details: further sentences, which are folded in the report.
-        panels: plots, the deciding one first. ``bench.sweep.panels`` draws the common kinds.
+        panels: plots, the deciding one first. A sweep's ``plots`` declares the common kinds.
         invitation: what to try next, for the terminal.
         table: a ``Comparison`` of the few settings and metrics that decide. The first screen shows up to eight rows,
             always including the current and the recommended one. Without a table, the report shows a few cells with

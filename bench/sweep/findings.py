@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
-
-from msgspec.structs import replace
 
 from ..errors import unknown_name
 from ..report.sentences.numbers import estimate_text
@@ -19,13 +17,9 @@ from ..stats.sample import Sample
 from ..summary import Estimate, Group, Measure, summarize
 from ..summary.cells import leading
 from ..summary.metrics import columns_named
-from ..units import listed
-from .panels import one_world
 
 if TYPE_CHECKING:
     import pandas as pd
-
-    from ..results.answer import Comparison
 
 
 class NotShown(Exception):
@@ -118,22 +112,6 @@ def _frozen(point: Any) -> dict[str, Any]:
     return {axis: frozen(value) for axis, value in point.items()}
 
 
-def comparable(result: SweepResult, *metrics: str) -> pd.DataFrame:
-    """The trials that panels draw, so that no number mixes simulated trials with live ones.
-
-    ``metrics`` are columns to have even if no trial measured them.
-    """
-    rows = result.complete(*metrics)
-    return one_world(rows) if len(rows) else rows
-
-
-def filled(table: Comparison) -> Comparison:
-    """The table without the columns that have only dashes, such as those of a part that was not run."""
-    kept = [at for at in range(len(table.columns)) if any(row.metrics[at].text != "-" for row in table.rows)]
-    rows = tuple(replace(row, metrics=tuple(row.metrics[at] for at in kept)) for row in table.rows)
-    return replace(table, columns=tuple(table.columns[at] for at in kept), rows=rows)
-
-
 @dataclass(frozen=True)
 class Leaders:
     """The values of an axis that the trials do not separate from the best one, which comes first."""
@@ -172,30 +150,3 @@ def contenders(rows: pd.DataFrame, by: str, metric: str, *, highest: bool = Fals
         ranges = {seed: (sign * each, sign * each) for seed, each in by_seed.items()}
         samples[value] = Sample(ranges, highest, estimate=(sign * cost, sign * cost))
     return Leaders(tuple(best_of(samples, ANSWER)))
-
-
-def ahead(rows: pd.DataFrame, by: str, metric: str, *, highest: bool = False) -> str:
-    """The :func:`contenders` in words; empty if there is none, or if the trials separate none of several values."""
-    found = contenders(rows, by, metric, highest=highest)
-    return "" if 1 < len(found.values) == rows.dropna(subset=metric)[by].nunique() else found.text()
-
-
-def alone(rows: pd.DataFrame, by: str) -> str:
-    """The answer if an axis has a single value, which would win every comparison; otherwise empty."""
-    if rows[by].nunique() != 1:
-        return ""
-    return f'Only "{show(by, rows[by].tolist()[0])}" was tried, so nothing is compared. The table has its results.'
-
-
-def credited(merits: Iterable[tuple[str, str]]) -> str:
-    """Pairs of a subject and what it did, as clauses that name each subject once. Empty subjects are left out.
-
-    >>> credited([("2PC", "was fastest"), ("TCC", "sold most"), ("2PC", "hid half an order"), ("", "won")])
-    '2PC was fastest and hid half an order, while TCC sold most'
-    """
-    by_subject: dict[str, list[str]] = {}
-    for subject, merit in merits:
-        if subject:
-            by_subject.setdefault(subject, []).append(merit)
-    clauses = [f"{subject} {listed(each)}" for subject, each in by_subject.items()]
-    return ", while ".join([", ".join(clauses[:-1]), clauses[-1]] if len(clauses) > 1 else clauses)

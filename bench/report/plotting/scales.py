@@ -22,25 +22,6 @@ def with_scale(label: str, scale: str) -> str:
     return f"{label}, log\u00a0scale" if label and scale in ("log", "symlog") and not said else label
 
 
-def nice_log(axes: Axes, values: Sequence[float]) -> None:
-    """A logarithmic axis with plain numbers, where the values span more than a factor of 6 and none is zero."""
-    from matplotlib.ticker import LogLocator, NullFormatter
-
-    positive = [value for value in values if value > 0]
-    if (
-        len(positive) < len(values)
-        or not positive
-        or min(positive) < max(positive) / 1e4
-        or max(positive) / min(positive) < 6
-    ):
-        axes.set_ylim(bottom=0)
-        return
-    axes.set_yscale("log")
-    axes.yaxis.set_major_locator(LogLocator(base=10, subs=(1.0, 2.0, 5.0)))
-    axes.yaxis.set_major_formatter(plain_number)
-    axes.yaxis.set_minor_formatter(NullFormatter())
-
-
 def plain_log(axes: Axes, which: str, values: Sequence[float]) -> None:
     """A logarithmic axis (``x`` or ``y``) with plain numbers, the values themselves if they are few; 0 has a place."""
     from matplotlib.ticker import FixedLocator, FuncFormatter, LogLocator, NullLocator

@@ -1,42 +1,24 @@
-"""What conclusions share: one world, the columns of a part, and who did best."""
+"""The values of an axis that the trials do not separate from the best one."""
 
 from __future__ import annotations
 
 from math import inf, nan
-from types import SimpleNamespace
-from typing import Any
 
 import pandas as pd
 import pytest
 
-from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import ahead, alone, comparable, contenders, filled
-from bench.sweep.subsets import only
+from bench.sweep.findings import contenders
 
 ROWS = pd.DataFrame(
     {"way": ["a", "b, c", "d", "a"], "part": ["calm", "calm", "calm", "crash"], "took": [1.0, 1.01, 2.0, 9.0]}
 )
 
 
-def test_live_trials_count_only_where_nothing_was_simulated() -> None:
-    both = ROWS.assign(trial="complete", cell=range(4), runtime=["sim", "sim", "ray", "ray"])
-    for rows, took in ((both, [1.0, 1.01]), (both[2:], [2.0, 9.0])):
-        result: Any = SimpleNamespace(complete=lambda rows=rows: rows)
-        assert comparable(result)["took"].tolist() == took
-
-
-def test_a_part_that_was_not_run_has_no_column() -> None:
-    columns = {part: only(statistic("took"), part=part) for part in ("absent", "calm", "crash")}
-    table = filled(compared(ROWS, "way", columns))
-    assert table.columns == ("calm", "crash")
-    assert [table.cells(row) for row in table.rows] == [["1", "9"], ["1.01", "-"], ["2", "-"]]
-
-
 def test_settings_within_the_margin_share_the_first_place() -> None:
     rows = pd.concat([ROWS[:3].assign(seed=seed) for seed in range(8)], ignore_index=True)
-    assert ahead(rows, "way", "took") == 'a and "b, c"'
-    assert ahead(rows, "way", "took", highest=True) == "d"
-    assert ahead(rows[:0], "way", "took") == ""
+    assert contenders(rows, "way", "took").values == ("a", "b, c")
+    assert contenders(rows, "way", "took", highest=True).values == ("d",)
+    assert contenders(rows[:0], "way", "took").values == ()
 
 
 @pytest.mark.parametrize(
@@ -55,15 +37,10 @@ def test_settings_within_the_margin_share_the_first_place() -> None:
 def test_a_winner_must_be_separated_from_the_runner_up(a: list[float], b: list[float], winner: str | None) -> None:
     rows = pd.DataFrame({"way": ["a"] * len(a) + ["b"] * len(b), "took": a + b, "seed": [*range(len(a))] * 2})
     found = contenders(rows, "way", "took")
-    assert (found.winner, ahead(rows, "way", "took")) == (winner, winner or "")
+    assert found.winner == winner
     assert found.claim("Won.", "speed") == ("Won." if winner else "For speed, these trials cannot distinguish a and b.")
 
 
 def test_other_cells_with_the_same_seed_are_no_repetitions() -> None:
     rows = pd.DataFrame({"way": ["a", "b"] * 5, "took": [1, 9] * 5, "seed": 1})
     assert contenders(rows, "way", "took").winner is None
-
-
-def test_a_single_setting_is_not_called_the_best() -> None:
-    assert alone(ROWS[ROWS["way"] == "a"], "way").startswith('Only "a" was tried')
-    assert alone(ROWS, "way") == ""
