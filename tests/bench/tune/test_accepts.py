@@ -105,7 +105,7 @@ def test_the_same_as_what_you_have_is_an_answer(tmp_path):
     )
     found, _ = tune(resolve(study, options), options)
     assert found.recommended == "what you have"
-    assert found.answer[0].startswith("Equal: ") and "Keep your current setting (num_tokens: 16" in found.answer[0]
+    assert found.form != "decided" and "Keep your current setting (num_tokens: 16" in found.answer[0]
     assert found.answer[-1].startswith("Untried on Cassandra")
     assert found.paste == "num_tokens: 16\nallocate_tokens_for_local_replication_factor: 3"
 
