@@ -26,6 +26,8 @@ SHAPES = ("halves", "isolate", "majority-ring", "bridge", "one-way")
 NO_LEADER = "no leader was found"
 """Begins the note of a fault that was aimed at the leader or a follower."""
 AT_RANDOM = f"{NO_LEADER}, so the target was chosen at random"
+NAMES_NO_LEADER = "names no leader (Family.leader)"
+"""Follows the protocol's name in the note of such a fault, if the protocol has no leader to find."""
 _NAME = re.compile(r"[nc][0-9]+")
 _NUMBERED = re.compile(r"follower([1-9][0-9]{0,8})")
 

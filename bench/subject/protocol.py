@@ -8,7 +8,7 @@ from protocols.family import RESOURCE, Family
 
 from ..bundle import families
 from ..faults.notation import format_fault
-from ..faults.targets import aims_at_a_role
+from ..faults.targets import NAMES_NO_LEADER, aims_at_a_role
 from ..runtime.conventions import check_family, is_users
 from ..runtime.ignored import Setup, warnings_for
 from ..trial import Trial
@@ -58,8 +58,5 @@ def _note_random_targets(trial: Trial, record: RunRecord) -> None:
     scheduled = {format_fault(each) for each in trial.faults if aims_at_a_role(each)}
     for index, fault in enumerate(record.faults):
         if fault.detail in scheduled and (hit := [node for _, node in fault.roles] or list(fault.targets)):
-            note = (
-                f"{trial.protocol} names no leader (Family.leader), so '{fault.detail}' hit "
-                f"{', '.join(hit)}, chosen at random"
-            )
+            note = f"{trial.protocol} {NAMES_NO_LEADER}, so '{fault.detail}' hit {', '.join(hit)}, chosen at random"
             record.faults[index] = msgspec.structs.replace(fault, note="; ".join(filter(None, (fault.note, note))))

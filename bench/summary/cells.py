@@ -16,7 +16,7 @@ from ..results.variables import variable_names
 from ..spec.declaration import SETTING
 from ..spec.trial_options import TrialOptions
 from ..trial import Result, Trial
-from .metrics import Estimate, Measure, counts
+from .metrics import Estimate, Measure, columns_named, counts
 
 SETTINGS = {name: each.into for name, each in TrialOptions.declared().items() if each.axis == SETTING}
 """The options that the user can choose, each with the field of a trial that shows its value, if one does."""
@@ -131,7 +131,8 @@ def groups_of(result: SweepResult) -> list[Group]:
     for cell, row in result.in_cells():
         trials.setdefault((cell, row.result.runtime), []).append(row.result)
     described = result.description
-    expected = {(each.metric, each.name): each.at(points) for each in described.expected}
+    columns = columns_named((each.metric for each in described.expected), (row.result for row in result.rows))
+    expected = {(name, each.name): each.at(points) for name, each in zip(columns, described.expected, strict=True)}
     groups = [
         Group(
             {name: points[cell][name] for name in varying},

@@ -57,6 +57,7 @@ class Summary:
         untried: the number of cells without any trial, as when the budget ran out.
         script_metric: the column of a script's ``metric``, if it names one.
         own_table: whether a script has named all metrics of the first table.
+        declared: the metrics that the script's parts and models name, without those of parts that did not run.
     """
 
     groups: tuple[Group, ...]
@@ -71,6 +72,7 @@ class Summary:
     untried: int = 0
     script_metric: Sequence[str] = ()
     own_table: bool = False
+    declared: tuple[Measure, ...] = ()
 
     @property
     def answering(self) -> Summary:
@@ -133,8 +135,15 @@ class Summary:
 
     @property
     def unmeasured(self) -> list[Measure]:
-        """The metrics that were asked for, and that no trial measured."""
-        return [each for each in self.asked if not any(group.estimate(each) for group in self.groups)]
+        """The metrics that were asked for, or that a part or a model names, and that no trial measured."""
+        named = dict.fromkeys([*self.asked, *self.declared])
+        return [each for each in named if not any(group.estimate(each) for group in self.groups)]
+
+    @property
+    def predicted(self) -> list[Measure]:
+        """The metrics of which a paper or a formula says something."""
+        names = {name for group in self.groups for name, _ in group.expected}
+        return [each for each in self.measures if each.name in names]
 
     @property
     def _standard(self) -> set[str]:
@@ -147,6 +156,9 @@ class Summary:
         """What the axes change. Settings have no effects of their own, because each stands for several cells."""
         if self.of_settings:
             return Effects()
+        if self.own_table and not self.script_metric:  # a sentence is about the table below it, and about losses
+            losses = [each for each in self.relevant if _is_loss(each)]
+            return effects_of(self.leading, losses, self.asked, (), self.decisions)
         ranked = [] if self.script_metric else self.ranking
         return effects_of(self.leading, [*ranked, *self.relevant], self.asked, self.focus, self.decisions)
 
@@ -257,7 +269,8 @@ def summarize(result: SweepResult) -> Summary:
     own = {*measured, *description.titles, *description.shares}  # a part of the grid may measure only some
     goal = goal_of(description.want, own).with_own(description.titles, description.shares, description.maximised)
     of_parts = [name for part in description.parts for name in part.show]
-    measures = measures_of(groups, [*script_metric, *goal.columns.values(), *description.shown, *of_parts])
+    predicted = [name for group in groups for name, _ in group.expected]
+    measures = measures_of(groups, [*script_metric, *goal.columns.values(), *description.shown, *of_parts, *predicted])
     measures = tuple(goal.measure(each.name, trials) for each in measures)
     wanted = [goal.measure(goal.columns[key], trials) for key in goal.order]
     unjudged = [each for each in wanted if all(each.cost(group.estimate(each)) == math.inf for group in groups)]
@@ -272,6 +285,10 @@ def summarize(result: SweepResult) -> Summary:
     tried = {cell for cell, _ in result.judged.in_cells()}
     cells = replace(cells, untried=len(result.judged.description.points) - len(tried))
     cells = replace(cells, script_metric=tuple(columns_named(script_metric, trials)), own_table=description.own_table)
+    ran = [part for part in description.parts if any(part.has(dict(group.cell)) for group in groups)]
+    declared = set(predicted).difference(columns_named(of_parts, trials))
+    declared.update(columns_named((name for part in ran for name in part.show), trials))
+    cells = replace(cells, declared=tuple(each for each in measures if each.name in declared))
     if not (settings := settings_of(groups, description.choose, description.points)):
         return cells
     named = dict.fromkeys([*goal.columns.values(), *(each.name for each in (*ranking, *asked))])

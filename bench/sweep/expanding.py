@@ -20,10 +20,11 @@ from ..spec.fault_axes import FaultAxes, of_script
 from ..spec.sharing import Shared, within
 from ..spec.sweep_options import Options
 from ..summary.goals import column_in_goal
+from ..summary.metrics import column_of
 from .computed import trial_of
 from .derived import shared_by_cells
 from .fields import check_takes_axes
-from .parts import axes_of_parts, check_parts
+from .parts import as_parts, axes_of_parts, check_parts
 from .plots import check_plots
 from .preparing import check_cells
 from .skipping import skipped_of
@@ -57,8 +58,11 @@ def _check_metrics(sweep: Sweep) -> None:
     if sweep.measure is not None or sweep.compute is not None:
         return  # the names of the script's own metrics are known only after a trial has run
     check_metric(sweep.metric)
-    for name in (model.metric for model in sweep.expected):
-        check_metric(name)
+    for name, part in as_parts(sweep.parts).items():
+        for metric in part.show:
+            column_of(metric, f"metric in parts[{name!r}]")
+    for model in sweep.expected:
+        column_of(model.metric, f"metric in the model {model.name!r}")
     for threshold in sweep.thresholds:
         check_metric(column_in_goal(threshold.metric))
     if sweep.precision is not None:

@@ -5,8 +5,9 @@ from __future__ import annotations
 import inspect
 import math
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
-from typing import TYPE_CHECKING
+from contextlib import suppress
+from dataclasses import dataclass, replace
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 from numpy.typing import ArrayLike
@@ -14,11 +15,12 @@ from numpy.typing import ArrayLike
 from ..errors import UsageError
 from ..results.grid import UNUSED, Point, axis_title, describe
 from ..results.presentation import Expected
-from ..results.result import Panel, SweepResult, check_metric, observed
+from ..results.result import Panel, SweepResult, observed
 from ..stats.intervals import Interval, interval
 from ..summary import Estimate, Group, Measure, measure
-from ..summary.metrics import Reading
+from ..summary.metrics import Reading, column_of
 from ..theory.divergence import Divergence, divergence
+from ..units import parse_duration
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -31,9 +33,10 @@ class Model:
 
     Attributes:
         name: what it is, for people: ``queueing at the leader (M/D/1)``.
-        metric: the column it predicts.
+        metric: what it predicts, by a name that ``--show`` takes. A time is in seconds.
         predict: called with those of a cell's axes that it names; returns the predicted number, or samples of what a
-            trial will show; None where it has nothing to say.
+            trial will show; None where it has nothing to say. An axis of times such as ``latency`` is text, and the
+            argument ``latency_s`` has it in seconds.
         source: where it is from.
     """
 
@@ -47,9 +50,10 @@ class Model:
         parameters = inspect.signature(self.predict).parameters
         takes_all = any(each.kind == each.VAR_KEYWORD for each in parameters.values())
         given = {axis: value for axis, value in point.items() if takes_all or axis in parameters}
-        if any(point[axis] == UNUSED for axis in given if axis in parameters):
+        times = [axis for axis in point if f"{axis}_s" in parameters and f"{axis}_s" not in point]
+        if any(point[axis] == UNUSED for axis in point if axis in parameters or axis in times):
             return None
-        said = self.predict(**given)
+        said = self.predict(**given, **{f"{axis}_s": _seconds(point[axis]) for axis in times})
         return None if said is None else np.atleast_1d(np.asarray(said, dtype=float))
 
     def stored(self, points: Sequence[Point]) -> Expected:
@@ -63,11 +67,23 @@ class Model:
             try:
                 said = self.at(point)
             except Exception as error:
-                cause = f"{type(error).__name__}: {error}"
+                cause = f"{type(error).__name__}: {error}{self._advice_on_times(point)}"
                 raise UsageError(f"the model {self.name!r} fails at {describe(point)}: {cause}") from error
             if said is not None and math.isfinite(middle := float(np.median(said))):
                 values.append((point, middle))
         return Expected(self.name, self.metric, tuple(values), self.source)
+
+    def _advice_on_times(self, point: Point) -> str:
+        """How to get seconds, if the formula was given a time as text."""
+        for axis in inspect.signature(self.predict).parameters:
+            if isinstance(point.get(axis), str):
+                with suppress(UsageError):
+                    return f" ({axis} is text: an argument {axis}_s would be {_seconds(point[axis]):g})"
+        return ""
+
+
+def _seconds(time: Any) -> float:
+    return parse_duration(time) / 1e9 if isinstance(time, str) else float(time)
 
 
 @dataclass(frozen=True)
@@ -172,7 +188,7 @@ def overlay(
         UsageError: there is no such metric.
     """
     if isinstance(source, SweepResult):
-        check_metric(model.metric)
+        model = replace(model, metric=column_of(model.metric))
         frame, axes = source.frame(), axes or source.axes
     else:
         frame = source

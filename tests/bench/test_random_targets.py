@@ -3,6 +3,7 @@
 import pytest
 
 from bench.python import make_trial
+from bench.report.sentences.schedule import fault_notes
 from bench.run import run_trial
 from bench.subject import subject_of
 from bench.trial.claims import stated
@@ -23,3 +24,8 @@ def test_sweeps_and_studies_must_say_so_too() -> None:
     for protocol, said in (("abd", True), ("raft", False)):
         trial = make_trial(protocol, fault="pause leader at 100ms for 100ms")
         assert any("random server" in each for each in stated(trial, subject_of(protocol).family)) is said
+
+
+def test_a_sweep_does_not_repeat_that_for_each_victim() -> None:
+    result = run_trial(make_trial("abd", rate=50, duration=0.3, fault="crash leader at 100ms for 100ms"))[0]
+    assert result.faults[0].note and fault_notes([result]) == []

@@ -86,7 +86,7 @@ def brief_table(summary: Summary, chosen: Collection[Group] = (), width: int = W
     if not summary.choice_first:  # a mark would recommend what only won a tie-break, or a contest that is none
         leaders = {each.winner for each in summary.contests if each.stands_out}
         chosen = [group for group in chosen if group in leaders]
-    asked = {*(each.name for each in summary.asked), *summary.goal.columns.values(), CAPACITY}
+    asked = {*(each.name for each in (*summary.asked, *summary.predicted)), *summary.goal.columns.values(), CAPACITY}
     needed = [each for each in fields if (each.metric.name in asked if each.metric else not each.equal or each.alarms)]
     others = _by_interest([each for each in fields if each.metric and each not in needed], summary)
     needed += [each for each in others if each.metric and each.metric.harm]
@@ -105,6 +105,11 @@ def brief_table(summary: Summary, chosen: Collection[Group] = (), width: int = W
         (axis for axis in (*_second_axes(groups), *_settings_across(summary)) if laid_out(needed, axis).fits(width)), ""
     )
     named = [*summary.effects.metrics, *(one for each in summary.contests for one in (*each.merits, *each.ahead[:1]))]
+    # A speed of the focus that the answer does not name gives way, so that the table is not split in two.
+    for each in reversed([each for each in focused if each in needed]):
+        idle = each.metric and each.metric.built_in in SPEED and each.metric not in named
+        if idle and sum(field.metric is not None for field in needed) > 1 and not laid_out(needed, across).fits(width):
+            needed.remove(each)
     for each in others:
         metrics = sum(field.metric is not None for field in needed)
         if metrics >= MOST_METRICS:
@@ -121,7 +126,10 @@ def brief_table(summary: Summary, chosen: Collection[Group] = (), width: int = W
         table.rows = [[*row[: table.labels], *map(_bare, row[table.labels :])] for row in table.rows]
         cells = list(map(_bare, cells))
     equal = [each for each in fields if (each.equal or _nearly_equal(each) or each in spared) and each not in needed]
-    stated = [each for each in equal if not (each.metric and summary.effects.service)]
+    # Where service stops, a speed describes only what was served. What the sweep is about is stated all the same.
+    stated = [
+        each for each in equal if not (each.metric and summary.effects.service) or each.metric in summary.effects.about
+    ]
     stated = [each for each in stated if not (each.metric and _repeats_the_load(each.metric, groups))]
     cells += map(_bare, _cells_of_metrics(stated))
     said = [
@@ -177,7 +185,7 @@ def _fields(summary: Summary) -> list[_Field]:
     """In the order of their columns."""
     groups, measures = summary.groups, summary.measures
     # A metric that no trial measured has a sentence with the reason instead of a column.
-    relevant = dict.fromkeys([*summary.focus, *summary.asked, *summary.relevant])
+    relevant = dict.fromkeys([*summary.focus, *summary.asked, *summary.relevant, *summary.predicted])
     relevant = dict.fromkeys(each for each in relevant if each not in summary.unmeasured) or relevant
     trials = [each for group in groups for each in group.trials]
 

@@ -11,6 +11,7 @@ from ...errors import UsageError
 from ...faults.load import Rates
 from ...faults.notation import format_fault
 from ...faults.spec import Ramp
+from ...faults.targets import NAMES_NO_LEADER
 from ...metrics.longest_outage import had_fault
 from ...spec.needs import needs_of
 from ...trial import Result
@@ -30,10 +31,14 @@ def remarks(results: Sequence[Result]) -> list[str]:
 
 
 def fault_notes(results: Sequence[Result]) -> list[str]:
-    """The most frequent ways in which faults did not go as scheduled, such as finding no leader, over some trials."""
+    """The most frequent ways in which faults did not go as scheduled, such as finding no leader, over some trials.
+
+    That a protocol names no leader is stated once among the conditions, and each trial's page has its victim.
+    """
     trials: Counter[str] = Counter()
     for result in results:
-        notes = {fault.note for fault in result.faults if fault.note}
+        clauses = ([each for each in fault.note.split("; ") if NAMES_NO_LEADER not in each] for fault in result.faults)
+        notes = set(filter(None, map("; ".join, clauses)))
         trials.update(sorted(notes) if result.spec.nemesis is None else ())
     return [f"When a fault was due in {plural(count, 'trial')}, {note}." for note, count in trials.most_common(3)]
 

@@ -85,8 +85,7 @@ for (const tools of document.querySelectorAll(".tools")) {
       table.classList.add("cards");
     }
   };
-  phone.addEventListener("change", fit);
-  for (const event of ["load", "hashchange"]) addEventListener(event, fit);
+  for (const event of ["load", "resize", "hashchange"]) addEventListener(event, fit);
   document.addEventListener("toggle", fit, true);
   fit();
 }

@@ -14,6 +14,7 @@ from bench.subject import subject_of
 from bench.summary import summarize
 from bench.summary.focus import focus_of
 from bench.summary.metrics import column_of, measure
+from bench.sweep import Sweep
 from bench.workload.registry import kind_named
 
 SIM: dict[str, Any] = {"runtime": "sim", "latency": "5ms", "arrival": "constant"}
@@ -63,3 +64,23 @@ def test_the_time_in_doubt_leads_the_answer_the_table_and_the_plot(tmp_path: Pat
     table = brief_table(summary)
     assert table.columns[table.labels].name == in_doubt.title
     assert opening_plots(result, summary)[0].y[0] == in_doubt
+
+
+def test_a_focus_that_is_equal_in_all_cells_is_stated_beside_a_stopped_service(tmp_path: Path) -> None:
+    options = SIM | {"rate": 50, "duration": 2, "param": ["coordinator=n1"], "seeds": 1, "show": "p50"}
+    # The restart decides the time in doubt, whatever the latency.
+    options |= {"latency": None, "fault": "crash n1 at 300ms for 1s"}
+    sweep = Sweep.of("commit", {"latency": ["5ms", "6ms"]}, **options)
+    summary = summarize(bench.run_sweep(sweep, out=tmp_path, jobs=1))
+    table, title = brief_table(summary), measure(column_of("in_doubt")).title
+    assert summary.effects.service and title not in [each.name for each in table.columns]
+    assert title in table.legend
+
+
+def test_a_speed_of_the_focus_gives_way_to_what_was_asked_for(tmp_path: Path) -> None:
+    options = {"runtime": "sim", "rate": 100, "duration": 0.5, "seeds": 1, "show": "write_p50"}
+    sweep = Sweep.of("abd", {"latency": ["5ms", "10ms"]}, **options)
+    summary = summarize(bench.run_sweep(sweep, out=tmp_path, jobs=1))
+    wide, narrow = brief_table(summary, width=200), brief_table(summary, width=45)
+    assert not wide.fits(45) and narrow.fits(45)
+    assert measure("write_p50_s").title in [each.name for each in narrow.columns]

@@ -13,6 +13,7 @@ from bench.report.pages.first_screen import Opening, opening
 from bench.report.render import kept_in, render
 from bench.report.sentences.choice import untried
 from bench.results.answer import sentences
+from bench.summary.parts import parts_of
 from bench.sweep import Conclusion, Findings, Model, Options, Part, Sweep, SweepResult, execute, summarize
 from bench.sweep.concluding import conclusion_of
 from tests.experiments.small import run as run_script
@@ -158,3 +159,51 @@ def test_a_wrong_declaration_is_refused_before_any_trial(changes: dict, named: s
     with pytest.raises(UsageError, match=named):
         replace(SWEEP, **changes).run(Options(out=tmp_path / "run", jobs=1))
     assert not (tmp_path / "run").exists()
+
+
+TRIPS: dict = {"runtime": "sim", "rate": 100, "duration": 0.5, "seeds": 1}
+"""For a sweep of ABD, whose write takes two round trips."""
+
+
+@pytest.mark.parametrize(
+    "declared", [{"parts": {"speed": Part(show=["raed_p50"])}}, {"expected": [Model("m", "raed_p50", lambda: 1)]}]
+)
+def test_a_misspelt_metric_is_refused_with_the_nearest_name(declared: dict) -> None:
+    with pytest.raises(UsageError, match=r"'raed_p50'.*'read_p50'"):
+        Sweep.of("abd", {"nodes": [3, 5]}, **declared)
+
+
+@pytest.mark.parametrize(
+    "changes",
+    [
+        {"parts": {**SWEEP.parts, "size": Part(show=["links", "lniks"], axes=["servers"])}},
+        {"expected": [Model("m", "lniks", lambda servers: servers)]},
+    ],
+)
+def test_a_misspelt_metric_of_the_script_is_named_after_the_trials(changes: dict, tmp_path: Path) -> None:
+    sweep = replace(SWEEP, **changes)
+    result, _, top = run(tmp_path / "all", sweep=sweep)
+    assert [each.name for each in summarize(result).unmeasured] == ["lniks"]
+    assert any("lniks" in each for each in top.cautions)
+    assert not summarize(run(tmp_path / "other", "part=distance", sweep=sweep)[0]).unmeasured
+
+
+def test_a_model_takes_a_short_name_and_seconds_and_gets_a_column(tmp_path: Path) -> None:
+    model = Model("two trips", "write_mean", lambda latency_s: 4 * latency_s)
+    top = run(tmp_path, sweep=Sweep.of("abd", {"latency": ["10ms", "20ms"]}, expected=[model], **TRIPS))[2]
+    assert top.brief is not None
+    table = top.brief(100)
+    (at,) = (at for at, column in enumerate(table.columns) if "two trips" in column.name)
+    assert [row[at].text for row in table.rows] == ["40.0 ms", "80.0 ms"]
+
+
+def test_a_model_that_computes_with_a_time_as_text_is_told_the_argument_for_seconds() -> None:
+    with pytest.raises(UsageError, match=r"latency_s would be 0\.01"):
+        Model("two trips", "write_p50", lambda latency: 4 * latency).stored([{"latency": "10ms"}])
+
+
+def test_the_effects_of_a_part_are_those_in_its_table(tmp_path: Path) -> None:
+    parts = {"cost": Part(show=["messages_per_operation"])}
+    result = run(tmp_path, sweep=Sweep.of(["raft", "abd"], latency="10ms", parts=parts, **TRIPS))[0]
+    ((_, cost_only),) = parts_of(result)
+    assert [each.name for each in summarize(cost_only).effects.measures] == ["messages_per_operation"]
