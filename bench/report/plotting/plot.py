@@ -123,6 +123,8 @@ class Plot:
     def values(self, axis: str) -> list[Any]:
         """The values of an axis: numbers and ranges in ascending order, and names in the order of the grid."""
         found = distinct([point[axis] for point in (*(each.point for each in self.groups), *self.skipped)])
+        if all(isinstance(each, str) and each.isdecimal() for each in found):  # consistency levels are text
+            return sorted(found, key=int)
         return sorted(found) if is_ordered(found) else found
 
     def line_label(self, group: Group) -> str:
