@@ -59,9 +59,9 @@ def measured(lease_s: float, deadline_s: float, retry_s: float, candidates: int,
 
 def lead(found: Findings) -> str:
     """The smallest margin with the durations of Kubernetes' own controllers, and the trials with two leaders."""
-    default, trials = found.trials(lease_s=15, deadline_s=10, retry_s=2), found.trials()
+    default, trials = found.trials(lease_s=15, deadline_s=10, retry_s=2), found.trials(lease_s=15, deadline_s=10)
     overlapping = trials[trials["margin_s"] < 0]["retry_s"]
-    two = f", and two leaders overlapped from a retry period of {overlapping.min():g} s on" * bool(len(overlapping))
+    two = f", and two leaders overlapped with a retry period of {overlapping.min():g} s" * bool(len(overlapping))
     least_s = default["margin_s"].min()
     return f"With client-go's defaults, a leader that was cut off had as little as {least_s:.2g} s to stop{two}."
 

@@ -64,6 +64,7 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
 def lead(found: Findings) -> str:
     """The outage with and without a successor, and the harm with and without the fence."""
     leased, alone = (max(found.every("gap_s", fault=list(FAULTS[:-1]), lease_s=each)) for each in (0.5, 0))
+    found.require(leased < alone)
     fenced, plain = (found.trials(part="harm", fence=each)["lost"].sum() for each in (True, False))
     return (
         f"A successor with a lease of 0.5 s cuts the outage from {alone} to {leased}, and the trials lost {plain:g} "

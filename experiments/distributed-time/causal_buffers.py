@@ -44,7 +44,7 @@ def occupancy(result: Result, record: RunRecord) -> dict[str, float]:
 
 def lead(found: Findings) -> str:
     """The most messages at a member, for each of the two reasons."""
-    held, buffered = max(found.every("held")), max(found.every("buffered"))
+    held, buffered = max(found.every("held", part="delay")), max(found.every("buffered", part="stability"))
     return (
         f"On average, a member holds back up to {held} messages (mean delay {held.at('delay_s')}), and buffers up to "
         f"{buffered} (stability interval {buffered.at('stability_s')})."

@@ -60,11 +60,12 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
 def lead(found: Findings) -> str:
     """What the wait adds at Spanner's epsilon, and what one key then takes."""
     waited, unwaited = (found.every("write_s", epsilon_s=each, clients=1, sync_s=0.01) for each in (0.004, 0.0))
+    found.require(len(waited) == len(unwaited) > 1)
     added_ms = [max(0.0, one.value - other.value) * 1e3 for one, other in zip(waited, unwaited, strict=True)]
     return (
         f"At an epsilon of 4 ms, commit wait adds {min(added_ms):.1f} to {max(added_ms):.1f} ms to a write, "
         "depending on how much of the replication it overlaps, "
-        f"and one key takes {max(found.every('commits', epsilon_s=0.004))} commits per second."
+        f"and one key takes up to {max(found.every('commits', epsilon_s=0.004))} commits per second."
     )
 
 

@@ -68,8 +68,8 @@ def lead(found: Findings) -> str:
     """The smallest max offset that covers the largest skew, and had no stale read and no shutdown."""
     trials = found.trials()
     skew_s = max(trials["skew_s"], key=abs)
-    harm = trials[trials["skew_s"] == skew_s].groupby("max_offset_s")[["stale", "dead"]].max().sum(axis=1)
-    safe = [offset for offset in harm.index[harm == 0] if TOLERATED * offset > abs(skew_s)]
+    harm = trials[trials["skew_s"] == skew_s].groupby("max_offset_s")[["stale", "dead"]].max()
+    safe = [offset for offset in harm.index[(harm == 0).all(axis=1)] if TOLERATED * offset > abs(skew_s)]
     return (
         f"Configure more than {1 / TOLERATED:g} times the largest difference between two clocks: with one clock off by "
         f"{shown(abs(skew_s), 's')}, the smallest safe max offset tried is {shown(min(safe), 's') if safe else 'none'}."

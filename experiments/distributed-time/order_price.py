@@ -47,7 +47,7 @@ def lead(found: Findings) -> str:
     causal = found.of("messages_per_operation", order="causal", nodes=9)
     fewest = min(found.every("messages_per_operation", order=TOTAL, nodes=9))
     shortest, *others = sorted(found.every("unavailable_s", order=TOTAL, part="crash"))
-    found.require(all(map(shortest.beats, others)))
+    found.require(bool(others) and all(map(shortest.beats, others)))
     return (
         f"A broadcast to 9 members takes {causal} messages in causal order and at least {fewest} in a total order "
         f"({fewest.at('order')}), of which {shortest.at('order')} has the shortest outage after a crash ({shortest})."

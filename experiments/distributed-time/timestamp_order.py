@@ -41,7 +41,10 @@ def lead(found: Findings) -> str:
     """The orders that each clock kept in all its trials."""
     clocks: dict[str, list[str]] = {}
     for clock, trials in found.trials().groupby("clock", sort=False):
-        kept = [name for name, model in ORDERS.items() if (trials[f"holds.{model}"] == "valid").all()]
+        # An order that no trial broke and some could not judge was neither kept nor broken.
+        verdicts = [set(trials[f"holds.{model}"]) for model in ORDERS.values()]
+        found.require(all(each == {"valid"} or "invalid" in each for each in verdicts))
+        kept = [name for name, each in zip(ORDERS, verdicts, strict=True) if each == {"valid"}]
         clocks.setdefault("all three orders" if kept == list(ORDERS) else listed(kept) or "no order", []).append(
             str(clock)
         )

@@ -69,6 +69,7 @@ def spanner_s(participants: int, work_s: float) -> float | None:
 def lead(found: Findings) -> str:
     """The most participants, by the coordinator's work."""
     slowest = max(found.every("commit_s"))
+    found.require(slowest.point["work_s"] > 0)
     free = found.of("commit_s", participants=slowest.point["participants"], work_s=0.0)
     return (
         f"With {slowest.at('participants')} participants, a commit takes {free} if messages cost no work, and "

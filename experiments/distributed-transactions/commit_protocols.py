@@ -117,6 +117,7 @@ def lead(found: Findings) -> str:
     ways = ["2PC, presumed abort", "Paxos Commit"]
     plain, paxos = (found.of("p50_s", part="quiet", way=way, rtt_s=0.1, participants=10) for way in ways)
     blocked, freed = (found.of("in_doubt_s", part="crash", way=way, rtt_s=0.01, down_s=5) for way in ways)
+    found.require(plain < paxos)
     return (
         f"If the coordinator dies for 5 s, participants are in doubt for {blocked} with two-phase commit and {freed} "
         f"with Paxos Commit, whose commits take {paxos.value / plain.value - 1:.0%} longer."

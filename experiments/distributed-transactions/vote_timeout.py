@@ -29,11 +29,6 @@ def needless(quantile: float, participants: int) -> float:
     return 1 - quantile**participants
 
 
-def quantile_for(aborts: float, participants: int) -> float:
-    """Which quantile of a single participant's votes to wait for, if so many needless aborts are allowed."""
-    return 1 - aborts / participants
-
-
 def trial(participants: int, quantile: float, load_s: float) -> Trial:
     """Nothing goes wrong, and nobody meets anybody."""
     return commits(
@@ -56,11 +51,12 @@ def trial(participants: int, quantile: float, load_s: float) -> Trial:
 
 
 def lead(found: Findings) -> str:
-    """The rule that the table confirms."""
-    most = int(found.trials()["participants"].max())
+    """The rule, and what the trials measured with the most participants and the longest timeout."""
+    aborted = max(found.every("aborted"), key=lambda each: (each.point["participants"], each.point["quantile"]))
+    participants, quantile = aborted.point["participants"], aborted.point["quantile"]
     return (
-        "If a share a of transactions may abort needlessly, wait for the quantile 1 - a/N of one participant's vote "
-        f"time, which for 0.1% and N = {most} is {quantile_for(0.001, most):.5f}."
+        "If a share a of transactions may abort needlessly, the formula says to wait for the quantile 1 - a/N of one "
+        f"participant's vote time: with N = {participants}, the quantile {quantile:g} aborted {aborted}."
     )
 
 

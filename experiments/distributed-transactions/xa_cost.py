@@ -55,6 +55,7 @@ def lead(found: Findings) -> str:
         max(found.every("throughput", accounts=each, down_s=0)) for each in ("both", ["PostgreSQL", "MariaDB"])
     )
     locked = max(found.every("branches.blocked_s"))
+    found.require(locked.point["down_s"] > 0)
     return (
         f"Two databases reach {both.value / single.value:.0%} of the throughput of one, and when the coordinator is "
         f"down for {locked.at('down_s')}, rows stay locked for {locked}."

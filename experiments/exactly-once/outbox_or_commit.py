@@ -59,8 +59,8 @@ def lead(found: Findings) -> str:
     """What is left of each way in the outage."""
     outbox = min(found.every("accepted", part="outage", way=[way for way in WAYS if way != "2PC"]))
     return (
-        f"While the second service was down, an outbox accepted {outbox} of the orders, and two-phase commit "
-        f"{found.of('accepted', part='outage', way='2PC')}."
+        f"While the second service was down, an outbox accepted {outbox} of the orders within {LATE_S:g} s, and "
+        f"two-phase commit {found.of('accepted', part='outage', way='2PC')}."
     )
 
 

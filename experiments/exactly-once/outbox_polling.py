@@ -64,6 +64,7 @@ def measure(result: Result, record: RunRecord) -> dict[str, float]:
 def lead(found: Findings) -> str:
     """The range of the lag, and what each query skips."""
     lags = found.every("lag_s", part="lag", batch=500)
+    found.require(min(lags).point["poll_s"] < max(lags).point["poll_s"])
     cursor, others = (max(found.every("skipped", reads=each)) for each in ("cursor", ["watermark", "pending"]))
     return (
         f"The mean lag follows the poll interval, from {min(lags)} to {max(lags)}, and a cursor skips up to {cursor} "

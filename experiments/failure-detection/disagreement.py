@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any
 from bench.faults.spec import Byzantine, Crash
 from bench.metrics.detection import disagreement
 from bench.network import Lognormal, Network
+from bench.results.answer import shown
 from bench.sweep import Findings, Sweep
 from bench.trial import Result, Trial
 from bench.units import listed, nanoseconds
@@ -67,10 +68,10 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
 def lead(found: Findings) -> str:
     """For how long lists differ after a crash, and for how long a liar keeps one wrong."""
     differ = [f"{each} with {each.at('system')}" for each in found.every(DISAGREED, lie="nobody lies")]
-    wrong = min(found.every(WRONG, lie=[lie for lie in LIES if LIES[lie]]))
+    wrong_s = found.trials(lie=[lie for lie in LIES if LIES[lie]])[WRONG].min()
     return (
         f"After a crash, member lists differ for {listed(differ)}, and if a member also lies for {LIES_FOR_S:g} s, "
-        f"some list is wrong for at least {wrong} with each of them."
+        f"some list is wrong for at least {shown(wrong_s, 's')} with each of them."
     )
 
 

@@ -52,7 +52,7 @@ def lead(found: Findings) -> str:
     """Wrong suspicions on both sides of the pause's length."""
     trials = found.trials().dropna(subset="detection_s")
     quick, wrong = trials["detection_s"] < PAUSED_S, trials["mistakes"] >= 1
-    found.require(quick.any() and not quick.all())
+    found.require(quick.any() and not quick.all() and wrong[quick].mean() > wrong[~quick].mean())
     return (
         f"Wait longer than the longest pause: a live server was suspected in {wrong[quick].sum()} of {quick.sum()} "
         f"trials that noticed a crash within the {PAUSED_S:g} s of the pause, and in {wrong[~quick].sum()} of the "

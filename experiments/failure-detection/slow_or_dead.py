@@ -137,10 +137,10 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
 def lead(found: Findings) -> str:
     """Whether a pause was ever distinguished from a kill before its end. No two live runs are equal, so none counts."""
     trials = found.trials(runtime="sim")
-    longer, alike, shorter, forgiven = (int(trials[name].sum()) for name in ("longer", "alike", "shorter", "forgiven"))
-    told = "No" if (alike, forgiven) == (longer, shorter) else "Some can"
+    longer, alike = (int(trials[name].sum()) for name in ("longer", "alike"))
+    found.require(alike == longer > 0)
     return (
-        f"{told}: of {longer} simulated pauses that outlasted the detection time, {alike} were suspected at exactly "
+        f"No: of {longer} simulated pauses that outlasted the detection time, {alike} were suspected at exactly "
         "the moment at which a crash is."
     )
 

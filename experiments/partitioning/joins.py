@@ -239,7 +239,9 @@ def lead(found: Findings) -> str:
     ratios = {workers: crossover(rows, "moved") for workers, rows in found.trials(part="joins").groupby("workers")}
     limits = [f"{ratio:.1f} times as large on {workers} workers" for workers, ratio in ratios.items() if ratio]
     found.require(bool(limits))
-    return f"Without hot values, broadcast the smaller table if the other is over {listed(limits)}."
+    return (
+        f"Without hot values, broadcasting the smaller table moves fewer bytes if the other is over {listed(limits)}."
+    )
 
 
 sweep = Sweep(

@@ -72,8 +72,11 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
 
 
 def lead(found: Findings) -> str:
-    """The worst p99 with small and with large chunks."""
-    small, large = (max(found.every("p99_during_s", chunk=each)) for each in (4, 64))
+    """The worst p99 with small and with large chunks, at the number of partitions with which both run."""
+    p99s = found.every("p99_during_s", partitions=64)
+    by_chunk = [[each for each in p99s if each.point["chunk"] == chunk] for chunk in (4, 64)]
+    found.require(all(by_chunk))
+    small, large = map(max, by_chunk)
     return f"While data moves in chunks of 4 keys, the p99 is at most {small}, against up to {large} with chunks of 64."
 
 

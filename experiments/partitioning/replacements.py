@@ -33,7 +33,7 @@ def lead(found: Findings) -> str:
     last = max(each.point["replaced"] for each in found.every("peak"))
     ends = found.every("peak", replaced=last)
     best, worst = min(ends), max(ends)
-    found.require(best.point["tokens"] != worst.point["tokens"])
+    found.require(best.point["tokens"] != worst.point["tokens"] and best.point["nodes"] == worst.point["nodes"])
     return (
         f"After {plural(last, 'replacement')}, the fullest node has {worst} times the mean load with "
         f"{worst.at('tokens')} tokens per node, and {best} times with {best.at('tokens')} ones."

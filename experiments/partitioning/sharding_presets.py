@@ -108,6 +108,7 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
 def lead(found: Findings) -> str:
     """Which products spread the requests for ascending keys, and which do not."""
     shares = found.every("busiest_share", keys="ascending")
+    found.require(len({each.point["preset"] for each in shares}) == len(shares))
     least, most = min(shares), max(shares)
     even, uneven = (
         listed([PRODUCTS[each.point["preset"]] for each in shares if abs(each.value - end.value) < ALIKE])

@@ -116,6 +116,7 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
 def lead(found: Findings) -> str:
     """Throughput by the way to split, with the most skew."""
     skew = max(each.point["skew"] for each in found.every("throughput_ops_s", part="load"))
+    found.require(skew > 0)
     by_load, by_size, hashed = (
         found.of("throughput_ops_s", part="load", skew=skew, store=store)
         for store in ("range, split by load", "range, split by size", "hash, 64 fixed")

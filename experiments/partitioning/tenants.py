@@ -49,8 +49,8 @@ def lead(found: Findings) -> str:
     """What the entries bring at the middle skew."""
     placed, hashed = (found.of("fullest", skew=0.9, entries=each) for each in (20, 0))
     return (
-        f"If the tenants' sizes have a skew of 0.9 and a directory places 20 of them, the fullest server has {placed} "
-        f"times the mean, against {hashed} times with a hash alone."
+        f"If the tenants' sizes have a skew of 0.9 and a directory places up to 20 of them, the fullest server has "
+        f"{placed} times the mean, against {hashed} times with a hash alone."
     )
 
 
