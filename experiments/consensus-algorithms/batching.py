@@ -44,6 +44,7 @@ def lead(found: Findings) -> str:
     """What batches and the pipeline gain, each on the network where it gains least."""
     single, pipelined = WINDOWS
     most = max(each.point["max_entries"] for each in found.every("throughput"))
+    found.require(most > 1)
     plain = found.every("throughput", window=single, max_entries=1)
 
     def gain(**setting: object) -> float:

@@ -127,6 +127,7 @@ def lead(found: Findings) -> str:
     by_region = trials.pivot_table("beside_s", "leader", "phase2", "median").reindex(columns=[2, 3]).dropna()
     found.require(not by_region.empty)
     small_s, majority_s = by_region.mean()
+    found.require(small_s < majority_s)
     return (
         f"With the leader in the same region, a replication quorum of 2 saves {1 - small_s / majority_s:.0%} of a "
         f"majority's latency, but the cluster survives the loss of any {_survives(2)} server instead of {_survives(3)}."

@@ -96,9 +96,11 @@ def measure(result: Result, _: RunRecord) -> dict[str, float | None]:
 
 def lead(found: Findings) -> str:
     """What batching gains at the capacity."""
+    capacities = found.every("capacity")
+    found.require(all(each.value > unbatched(each.point["nodes"]) for each in capacities))
     gains = [
         f"{each.value / unbatched(each.point['nodes']):.1f} times with {plural(each.point['nodes'], 'server')}"
-        for each in found.every("capacity")
+        for each in capacities
     ]
     return f"Batching raises the capacity above that of a leader that takes one operation at a time: {listed(gains)}."
 

@@ -50,7 +50,8 @@ def lead(found: Findings) -> str:
     found.require(bool(others) and all(map(shortest.beats, others)))
     return (
         f"A broadcast to 9 members takes {causal} messages in causal order and at least {fewest} in a total order "
-        f"({fewest.at('order')}), of which {shortest.at('order')} has the shortest outage after a crash ({shortest})."
+        f"({fewest.at('order')}); the total order with the shortest outage after a crash is {shortest.at('order')} "
+        f"({shortest})."
     )
 
 

@@ -82,7 +82,7 @@ def lead(found: Findings) -> str:
     """Latency, and the wait after the worst crash."""
     worst = max(found.every("next_s"))
     # A next transaction that never committed has no latency, and is worse than any that has one.
-    found.require(worst.point["failure"] != "none" and found.trials()["next_s"].notna().all())
+    found.require(worst.point["failure"] != "none" and not found.trials()["next_s"].hasnans)
     calm = found.of("commit_s", failure="none", participants=worst.point["participants"])
     return (
         f"Over {worst.at('participants')} groups a commit takes {calm}, and after the worst crash tried "

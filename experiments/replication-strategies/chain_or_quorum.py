@@ -69,14 +69,16 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
 
 
 def lead(found: Findings) -> str:
-    """The system with the highest capacity under the most reads, and the one with the fastest writes."""
+    """The system with the highest capacity under the most reads, and the lowest latency of writes."""
     most = max(each.point["read_share"] for each in found.every("peak_ops_s"))
-    *_, second, best = sorted(found.every("peak_ops_s", read_share=most))
+    peaks = sorted(found.every("peak_ops_s", read_share=most))
+    found.require(len({each.point["system"] for each in peaks}) == len(peaks) > 1)
+    *_, second, best = peaks
     quickest = min(found.every("write_s", read_share=0.5))
     found.require(best.beats(second))
     return (
         f"At {most:.0%} reads, {best.at('system')} has {best.value / second.value:.1f} times the capacity of the next "
-        f"system, and with half reads, a write is fastest with {quickest.at('system')} ({quickest})."
+        f"system, and with half reads, a write takes at least {quickest} ({quickest.at('system')})."
     )
 
 

@@ -91,8 +91,8 @@ def lead(found: Findings) -> str:
     """What waiting for either of two replicas costs, and what it avoids."""
     both = ("any-1-of-2", "async")
     waited, unwaited = (found.of("zones_p99_s", setting=each) for each in both)
-    kept, lost = (max(found.every("lost_s", setting=each)) for each in both)
-    found.require(kept.value == 0 < lost.value)
+    lost = max(found.every("lost_s", setting="async"))
+    found.require(found.trials(setting="any-1-of-2")["lost_s"].max() == 0 < lost.value and unwaited < waited)
     return (
         f"Waiting for either of two replicas lost no write, where waiting for none lost the writes of {lost}, and "
         f"raised the p99 from {unwaited} to {waited}."
