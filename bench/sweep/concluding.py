@@ -24,14 +24,18 @@ def conclusion_of(sweep: Sweep, result: SweepResult) -> tuple[Conclusion, str | 
     conclusion, problem = concluded(result, sweep.conclude)
     if not any(row.result.trial == "complete" for row in result.rows):
         return conclusion, problem
+    dropped = []
     if sweep.lead is not None:
         try:
-            conclusion = _led(sweep.lead(Findings(result)), conclusion, sweep, result)
-        except NotShown:
-            pass
+            if not isinstance(sentence := sweep.lead(Findings(result)), str):
+                raise TypeError(f"it returned {sentence!r}, and not a sentence")
+            conclusion = _led(sentence, conclusion, sweep, result)
+        except NotShown as reason:
+            dropped = [f"The answer leaves out the script's sentence: {each}." for each in reason.args]
         except Exception as error:
             problem = failure_of("lead", error, result)
     panels, notes = script_panels(sweep.plots, result) if sweep.plots else ([], [])
+    notes = [*dropped, *notes]
     for note in notes:
         warn_once(note, result.folder)
     sources = [f"{each.name}: {each.source}" for each in result.description.expected if each.source and each.values]

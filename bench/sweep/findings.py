@@ -6,7 +6,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
-from ..errors import unknown_name
+from ..errors import nearest_name, unknown_name
 from ..report.sentences.numbers import estimate_text
 from ..results.grid import frozen, show
 from ..results.result import SweepResult
@@ -16,14 +16,18 @@ from ..stats.decision import ANSWER
 from ..stats.sample import Sample
 from ..summary import Estimate, Group, Measure, summarize
 from ..summary.cells import leading
-from ..summary.metrics import columns_named
+from ..summary.metrics import columns_named, short_names
+from ..units import listed
 
 if TYPE_CHECKING:
     import pandas as pd
 
 
 class NotShown(Exception):
-    """The trials do not support the script's sentence, so the sweep's own answer takes its place."""
+    """The trials do not support the script's sentence, so the sweep's own answer takes its place.
+
+    It has a text if a cell or a metric that the sentence reads is missing, which may be a slip in the script.
+    """
 
 
 @dataclass(frozen=True)
@@ -67,7 +71,13 @@ class Findings:
     def of(self, metric: str, /, **where: Any) -> Value:
         """Return the metric of the one cell with these values."""
         found = self.every(metric, **where)
-        self.require(len(found) == 1)
+        if len(found) > 1:
+            differing = [
+                axis for axis in found[0].point if any(one.point[axis] != found[0].point[axis] for one in found)
+            ]
+            raise NotShown(
+                f"it reads {metric} of one cell, but {len(found)} match, which differ in {listed(differing)}"
+            )
         return found[0]
 
     def every(self, metric: str, /, **where: Any) -> list[Value]:
@@ -77,7 +87,11 @@ class Findings:
         measure = self._summary.goal.measure(columns_named([metric], trials)[0], trials)
         estimates = ((group, group.estimate(measure)) for group in groups)
         found = [Value(each.value, dict(group.cell), measure, each) for group, each in estimates if each is not None]
-        self.require(bool(found))
+        if not found:
+            known = [*short_names(), *(name for trial in trials for name in (*trial.figures, *trial.unmeasured))]
+            is_known = measure.name in (*known, *short_names().values()) or "." in metric
+            missing = f"no trial of its cells measured {metric}"
+            raise NotShown(missing if is_known else f"{missing} ({nearest_name('metric', metric, known)})")
         return found
 
     def trials(self, **where: Any) -> pd.DataFrame:
@@ -104,7 +118,9 @@ class Findings:
             return all(point[axis] in (each if isinstance(each, list) else [each]) for axis, each in where.items())
 
         found = leading([group for group in self._summary.groups if matches(group)])
-        self.require(bool(found))
+        if not found:
+            wanted = listed([f"{axis}={value!r}" for axis, value in where.items()])
+            raise NotShown(f"no cell with {wanted} has a complete trial" if where else "no trial is complete")
         return found
 
 

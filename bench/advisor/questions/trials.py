@@ -26,6 +26,7 @@ from ...spec.sweep_options import Options
 from ...subject import subject_of
 from ...sweep import Sweep
 from ...sweep.computed import trial_of
+from ...sweep.parts import axes_of_parts
 from ...sweep.phases import Phases
 from ...sweep.preparing import check_cells
 from ...sweep.progress import Board
@@ -150,8 +151,9 @@ class Trials:
         keys = [repr(sorted((first | each).items())) for each in cells]
         points = dict(zip(keys, (first | each for each in cells), strict=True))
         build = sweep.trial or trial_of
+        parts = axes_of_parts(sweep.parts)
         made = [
-            replace(expand({name: [value] for name, value in point.items()}, build, parts=sweep.parts)[0], index=index)
+            replace(expand({name: [value] for name, value in point.items()}, build, parts=parts)[0], index=index)
             for index, point in enumerate(points.values())
         ]
         if not made:

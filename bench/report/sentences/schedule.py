@@ -84,7 +84,7 @@ def _too_short(results: Iterable[Result]) -> Iterable[str]:
         if failover_s >= left_s and not _lost_its_majority(result):
             ended = f"The load ended {seconds_text(left_s)} after the last fault began"
             takes = f"a failover may take {seconds_text(failover_s)}"
-            yield f"{ended}, but {takes}: give a longer duration, or none, to see a recovery."
+            yield f"{ended}, but {takes}: give a longer --duration, or none, to see a recovery."
             return
 
 

@@ -88,7 +88,7 @@ def test_values_of_the_command_line_are_all_shown_and_a_sentence_without_its_cel
 def test_a_part_that_did_not_run_has_no_table_and_no_plot(tmp_path: Path) -> None:
     _, found, top = run(tmp_path, "part=distance")
     assert list(tables(top).values()) == [[["10 ms", "20.0 ms"], ["20 ms", "40.0 ms"]]]
-    assert not found.panels and not [each for each in found.details if "leaves out" in each]
+    assert not found.panels and not [each for each in found.details if "plots[" in each]
 
 
 def test_expected_values_are_drawn_beside_the_measured_ones(tmp_path: Path) -> None:
@@ -138,6 +138,21 @@ def test_the_caveats_of_a_choice_stay_beside_the_sentence() -> None:
 def test_the_invitation_is_the_last_line_of_the_terminal(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert execute(replace(SWEEP, invitation="try this"), Options(jobs=1, out=tmp_path), "mesh.py", None) == 0
     assert capsys.readouterr().out.splitlines()[-1] == "try this"
+
+
+@pytest.mark.parametrize(
+    ("metric", "where", "named"),
+    [("linsk", {"servers": 3}, "'links'"), ("links", {"servers": 4}, "servers=4"), ("links", {}, "differ in servers")],
+)
+def test_a_sentence_that_reads_what_is_not_there_is_dropped_with_the_cause(
+    metric: str, where: dict, named: str, tmp_path: Path
+) -> None:
+    _, found, _ = run(tmp_path, sweep=replace(SWEEP, lead=lambda found: f"Own {found.of(metric, **where)}"))
+    assert "Own" not in found.answer and sum(named in each for each in found.details) == 1
+
+
+def test_a_lead_must_return_text(tmp_path: Path) -> None:
+    assert execute(replace(SWEEP, lead=lambda _: None), Options(jobs=1, out=tmp_path), "mesh.py", None) == 2
 
 
 def test_a_sentence_that_fails_keeps_the_trials(tmp_path: Path) -> None:
