@@ -108,7 +108,7 @@ class Findings:
             raise NotShown
 
     def _groups(self, where: dict[str, Any]) -> list[Group]:
-        """The matching cells that have numbers, all from one runtime."""
+        """The matching cells that have numbers, from the runtime of the answer unless they ran only in the other."""
         for axis in where:
             if axis not in (*self._result.axes, "runtime"):
                 raise unknown_name("axis", axis, self._result.axes)
@@ -117,7 +117,7 @@ class Findings:
             point = {"runtime": group.runtime, **_frozen(group.cell)}
             return all(point[axis] in (each if isinstance(each, list) else [each]) for axis, each in where.items())
 
-        found = leading([group for group in self._summary.groups if matches(group)])
+        found = [*filter(matches, self._summary.leading)] or leading([*filter(matches, self._summary.groups)])
         if not found:
             wanted = listed([f"{axis}={value!r}" for axis, value in where.items()])
             raise NotShown(f"no cell with {wanted} has a complete trial" if where else "no trial is complete")

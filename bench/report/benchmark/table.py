@@ -241,7 +241,7 @@ def _worst_of(groups: Sequence[Group]) -> list[str]:
 
 def shares_note(measures: Sequence[Measure]) -> str:
     """That a script's shares are no medians; empty if it has none."""
-    return "A share of bad cases is the mean over all trials, with their range." * any(each.pooled for each in measures)
+    return "A share is the mean over all trials, with their range." * any(each.pooled for each in measures)
 
 
 def _note(groups: Sequence[Group], measures: Sequence[Measure], cells: Sequence[Cell]) -> str:

@@ -108,11 +108,6 @@ class Opening:
         """The tables of the summary with which a page opens."""
         return self.sections_within(WIDTH)
 
-    @property
-    def first_table(self) -> Table | None:
-        """The first of them."""
-        return next((each.table for each in self.sections), None)
-
     def sections_within(self, width: int) -> list[Section]:
         """The table of the whole sweep, and those of its parts."""
         whole = None if self.only_parts else self.brief(width) if self.brief else self.scores

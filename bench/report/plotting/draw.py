@@ -95,6 +95,8 @@ def caption_of(plot: Plot) -> str:
     said += ["A harm is a share over all trials."] * (
         plot.kind not in (CDF, TIME) and any(each.harm for each in plot.y)
     )
+    has_means = plot.kind not in (CDF, TIME) and not isinstance(plot.groups[0], Averaged)
+    said += ["The script's shares are means."] * (has_means and any(each.pooled for each in plot.y))
     said += _disturbed_caption(plot)
     if hidden := [axis_title(axis) for axis in plot.hidden_axes]:
         said.append(f"The cells along an axis also differ in {listed(hidden)}.")

@@ -153,7 +153,7 @@ def test_conditions_alone_are_described_one_at_a_time() -> None:
 def test_a_script_keeps_its_metric_and_otherwise_answers_as_a_command() -> None:
     cells = cell(0.1, 0.5), cell(0.5, 0.1)
     script, command = (opening(by_nodes(*cells, command=each), "", None) for each in ("", "bench sweep raft"))
-    assert (script.lead, script.first_table) == (command.lead, command.first_table)
+    assert (script.lead, script.sections[0].table) == (command.lead, command.sections[0].table)
     assert told(*cells, metric="p99_s").startswith("Choose nodes 2: it has the lowest p99")
 
 

@@ -65,7 +65,7 @@ def test_an_effect_along_amounts_gets_no_contest() -> None:
     result = by_nodes(with_outages(0.2, 0.26, 0.21), with_outages(0.25, 0.2, 0.22), cell(2.0), resume="bench sweep")
     top = opening(result, "", None)
     assert summarize(result).form == "undecided"
-    assert (top.command, top.first_table.recommended, len(top.lead.splitlines())) == ("", (), 1)
+    assert (top.command, top.sections[0].table.recommended, len(top.lead.splitlines())) == ("", (), 1)
 
 
 def test_more_trials_are_not_offered_for_a_trade_which_they_cannot_settle() -> None:
@@ -92,7 +92,7 @@ def test_the_terminal_states_only_the_conditions_that_were_not_typed() -> None:
 
 def test_a_metric_that_the_runtime_lacks_has_a_reason_and_no_column() -> None:
     top = opening(by_nodes(cell(0.1), cell(0.5), shown=("busiest_cpu_share",)), "", None)
-    assert [each.name for each in top.first_table.columns] == ["nodes", "outage"]
+    assert [each.name for each in top.sections[0].table.columns] == ["nodes", "outage"]
     assert any("--runtime ray" in each for each in top.doubts or ())
 
 

@@ -14,10 +14,12 @@ from bench.report.render import kept_in, render
 from bench.report.sentences.choice import untried
 from bench.results.answer import sentences
 from bench.summary.parts import parts_of
-from bench.sweep import Conclusion, Findings, Model, Options, Part, Sweep, SweepResult, execute, summarize
+from bench.sweep import Conclusion, Findings, Model, Options, Part, Row, Sweep, SweepResult, execute, summarize
 from bench.sweep.concluding import conclusion_of
+from bench.trial import Trial
+from tests.bench.sweep import fake
+from tests.experiments.small import result_of, script
 from tests.experiments.small import run as run_script
-from tests.experiments.small import script
 
 
 def cost(part: str, seed: int, servers: int = 1, delay_s: float = 0.0) -> dict[str, float]:
@@ -149,6 +151,18 @@ def test_a_sentence_that_reads_what_is_not_there_is_dropped_with_the_cause(
 ) -> None:
     _, found, _ = run(tmp_path, sweep=replace(SWEEP, lead=lambda found: f"Own {found.of(metric, **where)}"))
     assert "Own" not in found.answer and sum(named in each for each in found.details) == 1
+
+
+def test_a_sentence_does_not_compare_a_live_cell_with_a_simulated_one() -> None:
+    cells = [(3, "sim", 0.1), (5, "sim", 0.2), (3, "ray", 0.9)]
+    rows = [
+        Row(key=f"{nodes}{runtime}", point={"nodes": nodes}, code_version="", sitting=1, finished=0.0,
+            result=fake.result(Trial(protocol="raft", nodes=nodes, runtime=runtime), outage_s))
+        for nodes, runtime, outage_s in cells
+    ]  # fmt: skip
+    found = Findings(result_of(Sweep("sizes", "?", {"nodes": [3, 5]}), rows))
+    assert [found.of("unavailable_s", nodes=nodes).value for nodes in (3, 5)] == [0.1, 0.2]
+    assert found.of("unavailable_s", nodes=3, runtime="ray").value == 0.9
 
 
 def test_a_lead_must_return_text(tmp_path: Path) -> None:

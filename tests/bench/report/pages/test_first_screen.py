@@ -45,18 +45,18 @@ def test_levels_under_crashes_are_a_table_of_what_is_served(tmp_path: Path) -> N
     load = {"rate": 100, "latency": "1ms", "duration": 1.5, "param": {"read_level": "ONE"}}
     top = opening(bench.run_sweep("leaderless", axes, runtime="sim", seeds=1, jobs=1, out=tmp_path, **load), "", None)
     assert top.lead.startswith("With one of the three nodes down, full service continues only with write level ONE or")
-    assert texts(top.first_table) == [
+    assert texts(top.sections[0].table) == [
         ["write level", "one down", "two down", "reads see every write", "failures survived"],
         ["ONE", "serves", "serves", "no", "2"],
         ["QUORUM", "serves", "reads only", "no", "1"],
         ["ALL", "reads only", "reads only", "yes", "0"],
     ]
-    assert top.first_table.mark != "recommended"
+    assert top.sections[0].table.mark != "recommended"
     assert len(top.tables()["scores"].rows) == 6, "the exports keep everything"
 
 
 def test_what_is_equal_is_said_once_unless_it_was_asked_for() -> None:
-    table = opening(by_nodes(cell(0.1), cell(0.5), shown=("p50_s",)), "", None).first_table
+    table = opening(by_nodes(cell(0.1), cell(0.5), shown=("p50_s",)), "", None).sections[0].table
     assert texts(table) == [["nodes", "p50", "outage"], ["1", "2.00 ms", "100 ms"], ["2", "2.00 ms", "500 ms"]]
     assert "p99 10.0 ms" in table.note and "valid 3/3" in table.legend
 
@@ -64,18 +64,18 @@ def test_what_is_equal_is_said_once_unless_it_was_asked_for() -> None:
 @pytest.mark.parametrize(("rates", "rows"), [(3, 2), (12, 24)])
 def test_a_condition_goes_across_if_it_fits(rates: int, rows: int) -> None:
     cells = [({"nodes": n, "rate": rate}, cell(n * rate / 10)) for n in (1, 2) for rate in range(1, rates + 1)]
-    table = opening(swept(cells), "", None).first_table
+    table = opening(swept(cells), "", None).sections[0].table
     assert len(table.rows) == rows and table.fits(100)
 
 
 def test_a_bad_verdict_is_shown_in_its_cell_when_a_condition_goes_across() -> None:
     cells = [({"nodes": n, "rate": rate}, cell(n, overloaded=n == rate == 2)) for n in (1, 2) for rate in (1, 2)]
-    table = opening(swept(cells), "", None).first_table
+    table = opening(swept(cells), "", None).sections[0].table
     assert "(overloaded)" in [each.below for each in table.rows[1]] and table.rows[1][-1].text == "overloaded 3/6"
 
 
 def test_a_metric_that_hardly_differs_is_said_once() -> None:
-    table = opening(by_nodes(cell(0.1, p99=0.01), cell(0.5, p99=0.0102)), "", None).first_table
+    table = opening(by_nodes(cell(0.1, p99=0.01), cell(0.5, p99=0.0102)), "", None).sections[0].table
     assert texts(table)[0] == ["nodes", "outage"] and "p99 about 10.2 ms" in table.legend
 
 
@@ -83,7 +83,7 @@ def test_the_table_says_what_has_to_happen_before_a_harm_is_allowed(tmp_path: Pa
     def promises(axes: dict[str, list[object]]) -> tuple[str, list[str]]:
         out = tmp_path / next(iter(axes))
         top = opening(bench.run_sweep("isr", axes, runtime="sim", seeds=1, jobs=1, out=out, rate=50), "", None)
-        headings, *rows = texts(top.first_table)
+        headings, *rows = texts(top.sections[0].table)
         return top.lead, [row[headings.index("allows lost writes")] for row in rows]
 
     assert promises({"acks": ["0", "1", "all"]})[1] == ["yes", "after a failover", "after several crashes"]
@@ -92,12 +92,12 @@ def test_the_table_says_what_has_to_happen_before_a_harm_is_allowed(tmp_path: Pa
 
 
 def test_a_setting_that_only_won_a_tie_break_is_not_marked() -> None:
-    assert opening(by_nodes(cell(0.2, n=2), cell(0.201, n=2)), "", None).first_table.recommended == ()
-    assert opening(by_nodes(cell(0.2, n=2), cell(0.4, n=2)), "", None).first_table.recommended == (0,)
+    assert opening(by_nodes(cell(0.2, n=2), cell(0.201, n=2)), "", None).sections[0].table.recommended == ()
+    assert opening(by_nodes(cell(0.2, n=2), cell(0.4, n=2)), "", None).sections[0].table.recommended == (0,)
 
 
 def test_every_value_has_a_row() -> None:
-    assert len(opening(by_nodes(*(cell(at, n=1) for at in range(1, 51))), "", None).first_table.rows) == 50
+    assert len(opening(by_nodes(*(cell(at, n=1) for at in range(1, 51))), "", None).sections[0].table.rows) == 50
 
 
 def test_the_full_table_is_printed_on_request(tmp_path: Path) -> None:
@@ -144,4 +144,4 @@ def test_a_fault_is_named_as_it_was_typed_with_the_outage_that_it_caused(tmp_pat
     axes, load = {"fault": ["none", fault]}, {"rate": 50, "latency": "1ms", "duration": 2}
     top = opening(bench.run_sweep("raft", axes, runtime="sim", seeds=1, jobs=1, out=tmp_path, **load), "", None)
     assert top.lead.startswith(f"With '{fault}', some requests wait or fail.")
-    assert "unserved, outage " in top.first_table.rows[1][1].below
+    assert "unserved, outage " in top.sections[0].table.rows[1][1].below
