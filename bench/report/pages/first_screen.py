@@ -275,7 +275,7 @@ def opening(result: SweepResult, answer: str, table: Comparison | None, ruling: 
     if brief and table is None:
         # The first warning is that on harm, which a comparison has in its columns.
         untold = advice.harmed(result, most=1)[len(groups) > 1 and not parts and conditions.shows_harm(summary) :]
-        facts = " ".join([*conditions.brief_facts(result, groups), *raced])
+        facts = " ".join([*method, *conditions.brief_facts(result, groups), *raced])
         found = replace(found, brief_facts=(facts, *untold))
     marked = partial(replace, mark=mark)
     found = replace(

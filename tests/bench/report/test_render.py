@@ -16,7 +16,7 @@ from bench.assessment.assess import failed
 from bench.checkers import Verdict
 from bench.errors import UsageError
 from bench.report import render
-from bench.report.drawings.theme import PAPER
+from bench.report.drawings.theme import HEIGHT, PAPER, WIDTH
 from bench.report.plotting import pictures
 from bench.report.plotting.style import style
 from bench.report.tables import model
@@ -96,7 +96,7 @@ def fixture_report(tmp_path_factory: pytest.TempPathFactory) -> Path:
 def drawn() -> Figure:
     from matplotlib.figure import Figure
 
-    figure = Figure()
+    figure = Figure(figsize=(WIDTH, HEIGHT))
     axes = figure.subplots()
     axes.plot(["a", "b"], [0.15, 1.2], label="3 nodes")
     axes.set(xlabel="x", ylabel="y [s]")

@@ -155,7 +155,8 @@ def test_the_document_s_script_is_one(tmp_path: Path, monkeypatch: pytest.Monkey
     monkeypatch.chdir(tmp_path)
     text = (ROOT / "docs" / "sweeps.md").read_text()
     examples = re.findall(r"^```python\n(.*?)^```", text, re.S | re.M)
-    for name, example, cells in zip(("levels.py", "distance.py", "by_hash.py"), examples, (3, 8, 6), strict=True):
+    scripts = {"levels.py": 3, "distance.py": 8, "by_hash.py": 6, "majority.py": 3}
+    for (name, cells), example in zip(scripts.items(), examples, strict=True):
         (tmp_path / name).write_text(example)
         assert len(load(tmp_path / name).cells()) == cells
     for line in re.findall(r"^bench sweep (\S+)((?: \w+=\S+)*)", text.split("## Run an experiment")[1], re.M):
