@@ -82,7 +82,6 @@ family = Family(
     measures=lambda config: ("work", "streams"),
     stated=stated,
     partitioned=lambda config, nodes: True,
-    default_nodes=lambda config: config.replicas + 2,  # with no more servers than replicas, each holds every key
     focus=("busiest_node_share", "read_p99", "write_p99"),
 )
 
