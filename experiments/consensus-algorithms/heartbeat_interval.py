@@ -6,31 +6,9 @@ lost ones then depose a healthy leader. The leader is also killed once, to show 
 
 from __future__ import annotations
 
-import msgspec
-
-from bench.network.presets import network
 from bench.sweep import Sweep
-from bench.trial import Result, Trial
-from bench.trial.presets import leader_crash
+from bench.trial import Result
 from bench.trial.record import RunRecord
-from bench.units import nanoseconds
-
-TIMEOUT_S = (0.15, 0.3)
-
-
-def trial(loss: float, heartbeat_s: float) -> Trial:
-    """Five servers; timeouts of 150 to 300 ms without PreVote, so that every doubt is an election."""
-    return leader_crash(
-        "raft",
-        100.0,
-        nodes=5,
-        network=msgspec.structs.replace(network("zones"), loss=loss),
-        at_s=5.0,
-        down_s=2.0,
-        load_s=8.0,
-        liveness=nanoseconds(60),
-        params={"heartbeat_s": heartbeat_s, "election_timeout_s": TIMEOUT_S, "pre_vote": False, "retry_s": 0.1},
-    )
 
 
 def measure(result: Result, _: RunRecord) -> dict[str, float | None]:
@@ -44,17 +22,28 @@ def measure(result: Result, _: RunRecord) -> dict[str, float | None]:
     }
 
 
-sweep = Sweep(
+sweep = Sweep.of(
+    "raft",
+    {"loss": [0.0, 0.05, 0.2], "heartbeat_s": [0.015, 0.0375, 0.075, 0.1, 0.14]},
     name="heartbeat_interval",
     question="How often should a Raft leader send heartbeats?",
-    grid={"loss": [0.0, 0.05, 0.2], "heartbeat_s": [0.015, 0.0375, 0.075, 0.1, 0.14]},
-    trial=trial,
+    nodes=5,
+    # Without PreVote, every doubt is an election.
+    param={"election_timeout_s": (0.15, 0.3), "pre_vote": False, "retry_s": 0.1},
+    network="zones",
+    reliable=False,  # a lost heartbeat is not sent again
+    rate=100,
+    keys=16,
+    duration="8s",
+    liveness="60s",
+    fault="crash leader at 5s for 2s",
     measure=measure,
+    runtime="sim",
     seeds=40,
     metric="unavailable_s",
     choose=("heartbeat_s",),
     want="needless <= 5%, then messages_per_s",
-    show=("recovered_s",),
+    show=("needless", "messages_per_s", "recovered_s"),
     shares=("needless",),
     titles={
         "needless": "trials with a needless election",
