@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import shlex
 import shutil
 from itertools import pairwise
@@ -161,8 +162,8 @@ def test_a_violation_names_its_step_and_the_verdict_what_happened(tmp_path: Path
     store.write_text(store.read_text().replace('journal.open("a")', 'open(os.devnull, "a")'))
     code, said = files.bench("run kv.py --nodes 1 --torture --duration 6 --no-store")
     assert code == 1, said
-    first_loss = "a power loss" if "--fault 'power-loss" in said else "a restart of all members"  # the first needs root
-    assert f"the tour's step before it was {first_loss} (at " in said or "step since" in said
+    # Both steps empty the store. Which of them the reported key shows depends on how soon the server is back.
+    assert re.search(r"step before it was (a power loss|a restart of all members) \(at |any step since", said), said
     assert "INVALID; the tour had 0 changes of leader, 1 pause" in said and "not tried: a snapshot" in said
     assert "--fault 'crash servers at " in said
 
