@@ -29,6 +29,7 @@ from .harness import (
     NodeCost,
     Projection,
 )
+from .machines import Machine
 from .result import Result
 from .spec import ServiceTimes, Trial
 
@@ -47,6 +48,7 @@ __all__ = [
     "Latency",
     "LatencyHistogram",
     "LeaderChange",
+    "Machine",
     "MachineBias",
     "Messages",
     "NodeCost",

@@ -17,6 +17,7 @@ from ..workload.spec import Workload
 from .derived import CLOSED_LOOP, Derived
 from .existing import Existing
 from .harness import Link
+from .machines import Machine, of_servers
 
 LIVENESS = 10_000_000_000
 """The default of :attr:`Trial.liveness`, in ns."""
@@ -79,6 +80,9 @@ class Trial(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=Tru
         early: load and faults begin as the servers boot, not once they have their first leader.
         network, workload, faults, nemesis: see their types. The nemesis' faults come on top of the schedule.
         service: (sim) what work costs.
+        cpu, fsync: the speed of each server's CPU, and the ns that its sync takes. With None, a sync takes what
+            ``service`` says, or what the real disk needs.
+        machines: the servers and regions whose machines differ from those values, or from the network's bandwidth.
         clock_offset, clock_drift_ppm: (sim) wall clocks start within +-offset ns; clocks run within +-ppm.
         invariants: (sim) check global state after each turn.
         trace: (sim) record every step, for diagrams; (ray) record spans, see :mod:`bench.history.spans`.
@@ -126,6 +130,9 @@ class Trial(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=Tru
     faults: tuple[AnyFault, ...] = ()
     nemesis: Nemesis | None = None
     service: ServiceTimes = ServiceTimes()
+    cpu: float = 1.0
+    fsync: int | None = None
+    machines: tuple[Machine, ...] = ()
     clock_offset: int = 0
     clock_drift_ppm: float = 0.0
     invariants: bool = True
@@ -167,6 +174,10 @@ class Trial(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=Tru
             workload=msgspec.structs.replace(self.workload, **load),
             derived=msgspec.structs.replace(self.derived, **changed),
         )
+
+    def server_machines(self) -> dict[str, Machine]:
+        """The machine of each server. Its ``bandwidth`` is None unless ``machines`` gives it one of its own."""
+        return of_servers(self.machines, self.network, self.nodes, Machine(of="", cpu=self.cpu, fsync=self.fsync))
 
     @property
     def record_bytes(self) -> int:
