@@ -21,8 +21,9 @@ PROTOCOL is a protocol, a file that declares one, or a real system; several are 
 NAME=A,B,C is a choice, and NAME=VALUE is fixed. NAME is a parameter, nodes, or an option of load or network. Some
 parameters are ranges themselves, such as Raft's election timeout, and the search then moves their lower end. Trials run
 on Ray actors and take the options of bench run. By default, all last as long as the slowest candidate needs. --want
-names columns of a sweep, such as throughput, p99, outage, harm, stale_reads or needless_elections. It may also ask for
-the lowest or highest value of a searched NAME, which can then be a placeholder in --fault.
+names columns of a sweep, such as throughput, p99, outage, harm, stale_reads or needless_elections. The goal can also be
+a searched value itself, as in "fewest vnodes". To find the longest pause that a protocol withstands, write {stall} for
+its length in --fault, search stall=20ms..1s, and ask for the "longest stall".
 
 STUDY is a file, or a name that 'bench tune' lists. NAME=VALUE changes one of its settings, such as the network; with
 --for, current= is what the system is set to now.
@@ -67,8 +68,8 @@ event, they are counted. Otherwise, with over ten stalls, the rate is extrapolat
 enough in a time T, the answer also gives the 95% upper bound, 3/T.
 
 The best candidates and the defaults are measured again on seeds that the search has not seen. If they fail, the next
-ones follow until --budget is spent. The answer is decided, equal or undecided, and --decide adds trials until it is one
-of the first two. A study resumes when --out names its folder.
+ones follow. The answer is decided, equal or undecided, and --decide adds trials until it is one of the first two.
+--budget limits the whole study. It resumes when --out names its folder.
 
 The exit code is 1 if a trial violated safety, 3 if all were void, and 4 if every candidate is ruled out.
 """

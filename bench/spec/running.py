@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from .. import waiting
-from .declaration import Layer, option
+from .. import limits, waiting
+from ..errors import UsageError
+from .declaration import Layer, Shorthand, option
 from .scalars import Flag, Seconds, Text, Whole
 from .structures import Folder
 
@@ -30,6 +32,18 @@ class Running(Layer):
     changes: Sequence[str] = ()
 
     # fmt: off
+    decide: bool = option(
+        SIZE, Flag(),
+        "Race the settings or the finalists: add trials to those that are not ruled out, until the answer is decided "
+        "or equal, or the budget (by default 600 s) is spent. In a sweep, --seeds is then the first round.",
+        unset=False,
+    )
+    budget_s: float | None = option(
+        SIZE, Seconds(least=0),
+        "Time limit. A sweep without --seeds or --decide adds seeds until it is spent. A study ends its search early "
+        "enough to measure its finalists.",
+        default="the script's",
+    )
     no_decide: bool = option(SIZE, Flag(), "Turn off --decide if the script asks for it.", unset=False, one_run=True)
     jobs: int | None = option(
         WHERE, Whole(least=1), "Trials that run in parallel.",
@@ -53,7 +67,25 @@ class Running(Layer):
         unset=False, one_run=True,
     )
     plain: bool | None = option(OUTPUT, Flag(), "Print plain lines instead of a live display.", one_run=True)
+    notes: Sequence[str] = option(
+        OUTPUT, Text(), "A sentence for the report's first screen and the published answer; repeatable.",
+        default="none", keyword="note", metavar="SENTENCE", repeated=True, adds=True, resumes=True,
+    )
+    publish: str | None = option(
+        OUTPUT, Text(), "Publish a variant as SCRIPT-LABEL. For a protocol, give SECTION/NAME.",
+        default="none", flag="--publish-as", metavar="LABEL", one_run=True,
+        shorthand=Shorthand("--publish", "", "Write the table, plots and provenance to results/SECTION/SCRIPT/."),
+    )
     # fmt: on
+
+    def check(self) -> None:
+        """Raise :class:`UsageError` if the budget, the number of jobs or the wait is out of range."""
+        if self.budget_s is not None and not 0 < self.budget_s < math.inf:
+            raise UsageError(f"budget {self.budget_s:g} is out of range: seconds, above 0")
+        if self.jobs is not None and self.jobs < 1:
+            raise UsageError(f"jobs {self.jobs} is out of range: at least 1")
+        limits.PROCESSES.check(self.jobs or 0, "jobs")
+        waiting.limits(self.wait_s)
 
     def resuming(self) -> list[str]:
         """The words of the options that the command which resumes this run has to repeat."""

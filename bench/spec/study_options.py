@@ -6,9 +6,9 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Literal, get_args
 
-from .declaration import Shorthand, option
-from .running import OUTPUT, SEARCH, SIZE, WHAT, WHERE, Running
-from .scalars import Choice, Flag, Seconds, Text, Whole
+from .declaration import option
+from .running import SEARCH, SIZE, WHAT, WHERE, Running
+from .scalars import Choice, Text, Whole
 from .trial_options import RUNTIMES
 
 Sampler = Literal["tpe", "nsga2", "random", "fit"]
@@ -45,18 +45,6 @@ class TuneOptions(Running):
         default="up to the study's; fewer for poor candidates",
     )
     confirm: int | None = option(SIZE, Whole(), "Fresh seeds for the best and the defaults.", default="the study's")
-    decide: bool = option(
-        SIZE, Flag(),
-        "Race the finalists: add fresh seeds to those that are not ruled out, until the answer is decided or equal, "
-        "or the budget is spent.",
-        unset=False,
-    )
-    budget_s: float | None = option(
-        SIZE, Seconds(),
-        "Total time after which --decide stops, and no further finalist replaces one that failed. The search and its "
-        "first finalists always finish.",
-        default="600",
-    )
     live: int | None = option(
         SIZE, Whole(), "Live trials for each of the best and the defaults, at the end.",
         default="the script's; 0",
@@ -69,15 +57,6 @@ class TuneOptions(Running):
     runtime: str | None = option(
         WHERE, RUNTIMES, "Search in the simulator or on Ray actors.",
         default="the study's; ray for a protocol",
-    )
-    publish: str | None = option(
-        OUTPUT, Text(), "Publish a variant as STUDY-LABEL. For a protocol, give SECTION/NAME.",
-        default="none", flag="--publish-as", metavar="LABEL", one_run=True,
-        shorthand=Shorthand("--publish", "", "Write the table and the plots to results/SECTION/STUDY/."),
-    )
-    notes: Sequence[str] = option(
-        OUTPUT, Text(), "Show this on the first screen and in the published answer. Repeatable.",
-        default="none", keyword="note", metavar="SENTENCE", repeated=True, adds=True,
     )
     # fmt: on
 

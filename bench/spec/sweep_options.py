@@ -11,7 +11,7 @@ from .. import limits
 from ..options import EXPLAIN_HELP, FULL_TABLE_HELP
 from .declaration import Shorthand, option
 from .running import OUTPUT, SIZE, WHERE, Running
-from .scalars import Flag, Megabytes, Seconds, Share, Text, Whole
+from .scalars import Flag, Megabytes, Share, Text, Whole
 from .structures import SERVICES, StoredRun
 from .trial_options import RUNTIMES
 
@@ -50,10 +50,6 @@ class Options(Running):
         OUTPUT, Text(), "More columns for the table.",
         default="none", metavar="METRIC,...", repeated=True, adds=True, resumes=True,
     )
-    notes: Sequence[str] = option(
-        OUTPUT, Text(), "A sentence for the report's first screen; repeatable.",
-        default="none", keyword="note", repeated=True, adds=True, resumes=True,
-    )
     want: str = option(
         OUTPUT, Text(),
         "What to choose a setting by, such as 'p99 <= 50ms, then outage'. Exit code 4 if none meets it.",
@@ -81,20 +77,9 @@ class Options(Running):
         "with intervals that are widened for these interim analyses (Bonferroni).",
         default="the script's", resumes=True,
     )
-    decide: bool = option(
-        SIZE, Flag(),
-        "Race the settings: add trials to those that are not ruled out, until the answer is decided or equal, or the "
-        "budget (by default 600 s) is spent. --seeds is then the first round.",
-        unset=False,
-    )
     cells: int | None = option(
         SIZE, Whole(), "Run only this many cells, from the first.",
         default="all", one_run=True, resumes=True,
-    )
-    budget_s: float | None = option(
-        SIZE, Seconds(least=0),
-        "Time limit of the sweep. Without --seeds or --decide, seeds are added until it is spent.",
-        default="the script's",
     )
     service: str | None = option(
         SIZE, SERVICES, "Simulated service times: fixed, or calibrated from this machine's floor.",
@@ -114,11 +99,6 @@ class Options(Running):
     force: bool = option(
         OUTPUT, Flag(), "Compare even if the baseline comes from another machine.",
         unset=False, one_run=True,
-    )
-    publish: str | None = option(
-        OUTPUT, Text(), "Publish a variant as SWEEP-LABEL. For a protocol, give SECTION/NAME.",
-        default="none", flag="--publish-as", metavar="LABEL", one_run=True,
-        shorthand=Shorthand("--publish", "", "Write the table, plots and provenance to results/SECTION/SWEEP/."),
     )
     # fmt: on
 

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 
 import msgspec
 
-from .. import limits, waiting
+from .. import limits
 from ..errors import (
     UsageError,
 )
@@ -106,17 +106,13 @@ def resolved(sweep: Sweep, options: Options) -> Options:
         raise error_for_compute(sweep, "nothing of this sweep runs live")
     if seeds + live == 0:
         raise UsageError("nothing to run: neither seeds nor live trials are asked for")
-    if budget is not None and not 0 < budget < math.inf:
-        raise UsageError(f"budget {budget:g} is out of range: seconds, above 0")
+    replace(options, budget_s=budget).check()
     if options.precision is not None and not 0 < options.precision < math.inf:
         raise UsageError(f"precision {options.precision:g} is out of range: a share of the median, above 0")
     if options.precision is not None and options.seeds is not None:
         raise UsageError("give either seeds or a precision: the precision decides the number of seeds")
-    for name, number in (("jobs", options.jobs), ("cells", options.cells)):
-        if number is not None and number < 1:
-            raise UsageError(f"{name} {number} is out of range: at least 1")
-    limits.PROCESSES.check(options.jobs or 0, "jobs")
-    waiting.limits(options.wait_s)
+    if options.cells is not None and options.cells < 1:
+        raise UsageError(f"cells {options.cells} is out of range: at least 1")
     limit_in_bytes(options.evidence_mb)
     exact = options.seeds is not None and options.budget_s is None and not options.decide
     options = replace(options, seeds_asked=options.seeds, live_asked=options.live)

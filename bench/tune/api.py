@@ -30,6 +30,7 @@ from ..sweep.preparing import new_folder, typed_name
 from ..sweep.race import BUDGET_S
 from ..units import listed, plural, were
 from . import advice, ends, feasibility, metrics, promised, racing, steps
+from .budget import Budget
 from .confirming import Again, Contest
 from .declarations import Searched
 from .described import settled_by
@@ -48,33 +49,6 @@ from .study import Study
 from .sustained import Sustaining
 from .system_limits import to_paste
 from .width import Generations
-
-
-class _Finals:
-    """Measures finalists, and says whether there is time to replace one that failed.
-
-    Args:
-        ends: when the budget is spent, on the monotonic clock. With None, the default budget begins once the first
-            finalists have been measured, because a live search alone may take longer.
-    """
-
-    def __init__(self, measuring: Measuring, progress: Progress, ends: float | None) -> None:
-        self._measuring, self._progress, self._ends = measuring, progress, ends
-        self._who = "the best candidates and the defaults again"
-        self.cut_short = False
-
-    def measure(self, wanted: Sequence[Wanted]) -> list[Measurement]:
-        """Run these fresh trials as a phase of their own."""
-        seeds = plural(self._measuring.study.confirm, "fresh seed")
-        self._progress.phase(f"measuring {self._who} on {seeds}", self._measuring.unknown(wanted))
-        self._who = "the next candidate"
-        return self._measuring.measure(wanted)
-
-    def goes_on(self) -> bool:
-        """Whether a further finalist may be measured."""
-        self._ends = self._ends or time.monotonic() + BUDGET_S
-        self.cut_short = time.monotonic() >= self._ends
-        return not self.cut_short
 
 
 class Tuning:
@@ -191,12 +165,20 @@ class Tuning:
         progress.phase(f"searching for the best {listed([*map(axis_title, study.parameters)])}{how}")
         # After an edit of the code every trial runs again, so the earlier sizes bind nothing.
         sizes = self.header.generations if measuring.log.of_version(measuring.identity) else ()
-        generations = Generations(study, measuring.room, sizes, self._begin_generation)
+        budget = Budget(study, self.options.budget_s, self.began, lambda: measuring.ran)
+        who = "the best candidates and the defaults again"
 
-        budget_s = self.options.budget_s
-        finals = _Finals(measuring, progress, None if budget_s is None else self.began + budget_s)
+        def confirm(wanted: Sequence[Wanted]) -> list[Measurement]:
+            nonlocal who
+            wanted = budget.affordable(wanted, measuring.unknown)
+            seeds = plural(len({seed for _, seed in wanted}), "fresh seed")
+            progress.phase(f"measuring {who} on {seeds}", measuring.unknown(wanted))
+            who = "the next candidate"
+            return measuring.measure(wanted)
+
+        generations = Generations(study, measuring.room, sizes, self._begin_generation, budget.searches_on)
         sampled = sample(
-            study, measuring.measure, finals.measure, progress.told, generations, measuring.run_ahead, finals.goes_on
+            study, measuring.measure, confirm, progress.told, generations, measuring.run_ahead, budget.goes_on
         )
         found, rows = sampled.search, sampled.finalists
         longer = Sustaining(study, measuring.measure, progress.phase)
@@ -213,9 +195,7 @@ class Tuning:
         curves, margins = sampled.around(contest, longer.failures)
         (lead if len(margins) == 1 else rest).extend(margins)
         lead += [*ends.told(contest), *promised.told(study)]
-        lead += [
-            "The budget was spent before the next candidate could be confirmed: raise --budget."
-        ] * finals.cut_short
+        lead += _out_of_time(budget, len(found.candidates))
         comparisons = advice.compare(rows, finalists, best, study, contest.judgement)
         if best is None:
             lead, rest = [*lead, *rest], []
@@ -236,6 +216,7 @@ class Tuning:
         result = msgspec.structs.replace(
             self.header,
             finished=True,
+            cut_short=budget.cut_short,
             answer=tuple(map(str, lines)),
             doubts=tuple(at for at, line in enumerate(lines) if isinstance(line, advice.Doubt)),
             extremes=tuple(at for at, line in enumerate(lines) if isinstance(line, advice.Extreme)),
@@ -297,6 +278,16 @@ class Tuning:
 
     def _save(self, result: StudyResult) -> None:
         RunFolder(self.folder).write_json(FILE, result)
+
+
+def _out_of_time(budget: Budget, tried: int) -> list[str]:
+    """What the budget has cost the answer."""
+    if budget.cut_short:
+        return [
+            f"The budget cut the study short with {plural(tried, 'candidate')}, so a better setting may have been "
+            "missed. To go on, run the command again with its folder as --out."
+        ]
+    return ["The budget was spent before the next candidate could be confirmed: raise --budget."] * budget.spent
 
 
 def tune(study: Study, options: TuneOptions | None = None, script: str = "") -> tuple[StudyResult, Path]:
@@ -415,7 +406,9 @@ def _finished(study: Study, options: TuneOptions) -> tuple[StudyResult, Path] | 
     if options.out is None or (before := begun(study, options)) is None or not before.finished:
         return None
     asked = resolve(study, options)
-    if before.failed or tuple(asked.stated) != before.stated or (options.runtime == "ray" and not before.real):
+    if before.failed or before.cut_short or tuple(asked.stated) != before.stated:
+        return None
+    if options.runtime == "ray" and not before.real:
         return None
     if (asked.candidates, asked.confirm) != (before.candidates, before.confirm):
         return None

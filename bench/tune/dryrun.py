@@ -7,10 +7,11 @@ from ..spec.study_options import TuneOptions
 from ..sweep.race import BUDGET_S
 from ..units import plural
 from . import promised
+from .budget import fresh_trials
 from .conditions import condition_text
 from .declarations import Choice, Range, scale_of
 from .described import settled_by
-from .estimate import confirming, told
+from .estimate import told
 from .options import check, resolve, unused_settings
 from .runtimes import corners
 from .study import LONG_S, YOURS, Study, shown_name
@@ -61,7 +62,7 @@ def dry_run(study: Study, options: TuneOptions) -> None:
     if study.runtime == "ray":
         where = "the Ray cluster" if options.address else "this machine"
         print(f"live trials on {where}, {'one at a time' if options.jobs == 1 else 'side by side where CPUs allow'}")
-    again = confirming(study)
+    again = fresh_trials(study)
     how = "all there are" if points is not None else study.sampler
     seeds = f"{study.looks[0]} to " * (len(study.looks) > 1) + plural(study.looks[-1], "seed")
     times = len(study.across) or 1

@@ -14,8 +14,7 @@ from ..platforms import usable_cores
 from ..subject import subject_of
 from ..trial import Trial
 from ..units import in_words
-from .choice import aims_of
-from .declarations import scale_of
+from .budget import fresh_trials
 from .runtimes import corners
 from .starts import starts
 from .study import Study
@@ -58,18 +57,8 @@ def told(study: Study, candidates: int, again: int, jobs: int | None = None) -> 
 def warned(study: Study, jobs: int | None = None) -> str:
     """What to say of a long or live study before it begins; nothing of any other."""
     points = study.points
-    text = told(study, study.candidates if points is None else len(points), confirming(study), jobs)
+    text = told(study, study.candidates if points is None else len(points), fresh_trials(study), jobs)
     return f"This study takes {text}." if ";" in text or study.runtime == "ray" else ""
-
-
-def confirming(study: Study) -> int:
-    """The number of trials on fresh seeds. A frugal study may add one safer candidate or runner-up to its finalists."""
-    if study.fitted:  # its further finalists run only if the first one fails
-        rivals = any(scale_of(each) is None for each in study.parameters.values())
-        return study.confirm * (len(study.defaults) + rivals + min(study.finalists, len(aims_of(study))))
-    finalists = study.finalists + (study.frugal and bool(study.constraints))
-    points = study.points
-    return study.confirm * (len(study.defaults) + (finalists if points is None else min(finalists, len(points))))
 
 
 def less(study: Study, candidates: int, one_s: float) -> str:
@@ -80,7 +69,7 @@ def less(study: Study, candidates: int, one_s: float) -> str:
         candidates: it would try.
         one_s: of each trial, with as many at once as there will be.
     """
-    again, text = confirming(study) // study.confirm, ""
+    again, text = fresh_trials(study) // study.confirm, ""
     for part in (1, 2, 4, 8, 16, 32):
         few, fresh = (min(number, max(FEWEST, number // part)) for number in (candidates, study.confirm))
         takes_s = one_s * (few * study.looks[0] + fresh * again)

@@ -94,13 +94,9 @@ def resolve(study: Study, options: TuneOptions) -> Study:
     found = with_promises(with_shared(found))
     if found.fitted:
         found = replace(found, looks=found.looks[:1])
-    if options.jobs is not None and options.jobs < 1:
-        raise UsageError(f"jobs {options.jobs} is out of range: at least 1")
-    if options.budget_s is not None and not 0 < options.budget_s < math.inf:
-        raise UsageError(f"budget {options.budget_s:g} is out of range: seconds, above 0")
+    options.check()
     if (options.live or 0) < 0:
         raise UsageError(f"live {options.live} is out of range: at least 0")
-    limits.PROCESSES.check(options.jobs or 0, "jobs")
     limits.TRIALS.check(options.live or 0, "live")
     if options.live and found.trial is None:
         raise UsageError(f"the study {study.name} has a function, no trial: there is nothing to run live")

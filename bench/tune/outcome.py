@@ -261,6 +261,7 @@ class StudyResult(msgspec.Struct, frozen=True, kw_only=True):
         doubts, extremes: which lines of the answer doubt a constraint, and which name the best for one objective.
         labels: what readers see of the constraints that are bounds of ``want``.
         left_out: the combinations that were not tried, because they allow a harm that the goal forbids.
+        cut_short: the budget ended the search, or the fresh trials of a finalist, before their time.
         curves: with the sampler ``fit``, the fit along each numeric parameter.
         hidden_objectives: objectives and constraints whose columns hold the built-in metric of that name. Only studies
             up to release 0.6.0 have any.
@@ -329,6 +330,7 @@ class StudyResult(msgspec.Struct, frozen=True, kw_only=True):
     curves: tuple[Curve, ...] = ()
     hidden_objectives: tuple[str, ...] = ()
     left_out: tuple[dict[str, Any], ...] = ()
+    cut_short: bool = False
 
     @property
     def mark(self) -> str:
@@ -349,7 +351,7 @@ class StudyResult(msgspec.Struct, frozen=True, kw_only=True):
             return bool(doubts) and missed <= doubts and not each.aside
 
         void = bool(self.finalists) and not self.stuck and all(each.void == each.trials for each in self.finalists)
-        return Outcome.OPEN if void or any(map(may_meet, self.finalists)) else Outcome.MISSED
+        return Outcome.OPEN if void or self.cut_short or any(map(may_meet, self.finalists)) else Outcome.MISSED
 
     @property
     def ranked(self) -> list[Finalist]:

@@ -97,6 +97,8 @@ def publish(study: Study, options: TuneOptions, result: StudyResult, folder: Pat
     """
     if result.failed or not result.finalists:
         raise UsageError(f"nothing is published, as {'trials failed' if result.failed else 'there is no finalist'}")
+    if result.cut_short:
+        raise UsageError("nothing is published, as the budget was too short: resume the study with --out")
     trials = Trials.load(result, folder)
     origin, top = result.sittings[-1], opening_of(trials)
     record = Published(

@@ -324,7 +324,7 @@ def run(
     total = study.candidates if points is None else len(points)
     generations = generations or Generations(study)
     generation = 0
-    while (done := len(search.candidates)) < total:
+    while (done := len(search.candidates)) < total and generations.goes_on():
         size = min(generations.size(generation, max(0, len(first) - done), total - len(first)), total - done)
         began = time.thread_time()
         optimiser.sampler = make_sampler(study, generation)

@@ -56,6 +56,7 @@ class Generations:
         room: asked once for each new generation, so that the search follows a cluster that grows.
         begun: the sizes in earlier sittings.
         store: is given all sizes so far, before the trials of a new generation run.
+        goes_on: is asked before each generation, and returns whether the budget allows it.
     """
 
     def __init__(
@@ -64,7 +65,9 @@ class Generations:
         room: Callable[[], Room] = Room,
         begun: Sequence[int] = (),
         store: Callable[[tuple[int, ...]], None] = lambda _: None,
+        goes_on: Callable[[], bool] = lambda: True,
     ) -> None:
+        self.goes_on = goes_on
         self._study, self._room, self._store = study, room, store
         self._sizes = list(begun)
 

@@ -13,6 +13,7 @@ import numpy as np
 
 from ...stats.intervals import share
 from .. import metrics
+from ..conditions import by_condition
 from ..confirming import Again, Contest, GoesOn, Measure, defaults_of, kept, on_fresh_seeds
 from ..declarations import Point, Searched
 from ..log import Measurement, same_point
@@ -44,6 +45,9 @@ def run(
     generations = generations or Generations(study)
     first = _first(model)
     while (done := len(search.candidates)) < (total := _total(model, done)):
+        if not generations.goes_on():
+            model.fit()  # the first candidates may not all have run
+            break
         size = generations.size(generation, max(0, len(first) - done), study.candidates - len(first))
         size = min(size, total - done)
         if not (points := first[done : done + size] or model.proposals(size)):
@@ -132,8 +136,7 @@ def _favourite(model: Model, aim: int | None, failed: Sequence[Point] = ()) -> P
 def _settled(row: Again, model: Model, measure: Measure, goes_on: GoesOn) -> Again:
     """A finalist with further fresh seeds, for as long as they may prove a bound that its trials leave in doubt."""
     study = model.study
-    for done in range(study.confirm, PATIENCE * study.confirm, study.confirm):
-        left = PATIENCE * study.confirm - done
+    while (left := PATIENCE * study.confirm - (done := len(by_condition(row.found)[0]))) >= study.confirm:
         doubts = [each for each in kept(row.found, study).values() if each.word != "holds"]
         if not doubts or not all(_provable(each, left) for each in doubts) or not goes_on():
             break

@@ -3,15 +3,18 @@
 from __future__ import annotations
 
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
 
+from bench.summary.judging import Outcome
 from bench.tune import Choice, Constraint, Objective, Real, Searched, Study, TuneOptions, Whole, ends, promised, tune
 from bench.tune.confirming import Again, Contest, apart, kept
 from bench.tune.fit.space import Space
 from bench.tune.log import Measurement
 from bench.tune.options import resolve
+from bench.tune.progress import Progress
 from bench.tune.sampling import sample
 from bench.tune.study import FRESH, SEEN
 from tests.bench.tune.problems import Calls
@@ -50,9 +53,27 @@ def test_finalists_that_fail_are_replaced_until_one_passes() -> None:
 
 def test_no_finalist_is_replaced_once_the_budget_is_spent(tmp_path: Path) -> None:
     cut, _ = tune(study(), TuneOptions(out=tmp_path, jobs=1, plain=True, budget_s=1e-9))
-    assert cut.recommended is None and len(cut.finalists) == 2 and any("--budget" in each for each in cut.answer)
+    assert cut.recommended is None and len(cut.finalists) == 2 and cut.outcome == Outcome.OPEN
     resumed, _ = tune(study(), TuneOptions(out=tmp_path, jobs=1, plain=True))
-    assert resumed.ranked[0].point == {"x": 7} and resumed.ran == 5 * 5
+    assert resumed.ranked[0].point == {"x": 7} and resumed.ran == 2 * 2 + 5 * 5
+
+
+@pytest.mark.parametrize("sampler", ["tpe", "fit"])
+@pytest.mark.parametrize(("budget_s", "searched", "fresh"), [(4, 2, 3), (16, 8, 8), (30, 20, 10), (60, 24, 10)])
+def test_the_search_leaves_its_finalists_their_part_of_the_budget(
+    sampler: str, budget_s: int, searched: int, fresh: int, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Each trial takes a second on this clock, and the one finalist needs ten."""
+    clock = [0.0]
+    monkeypatch.setattr("bench.tune.budget.time", SimpleNamespace(monotonic=lambda: clock[0]))
+    monkeypatch.setattr(Progress, "finished", lambda self, row: clock.append(clock.pop() + 1))
+    sizes = {"candidates": 24, "looks": (1,), "generation": 1, "confirm": 10, "finalists": 1}
+    wide = study(parameters={"x": Whole(1, 10_000)}, constraints=[], sampler=sampler, **sizes)
+    found, _ = tune(wide, TuneOptions(out=tmp_path, jobs=1, plain=True, budget_s=budget_s, began=0.0))
+    assert found.cut_short == (searched < 24) and [each.trials for each in found.finalists] == [fresh]
+    assert found.trials == searched + fresh or not found.cut_short  # two proposals may share a trial
+    whole, _ = tune(wide, TuneOptions(out=tmp_path, jobs=1, plain=True))
+    assert not whole.cut_short and len(whole.tried) == 24 and whole.tried[:searched] == found.tried[:searched]
 
 
 def test_quorums_that_allow_stale_reads_are_not_searched() -> None:
