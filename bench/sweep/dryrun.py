@@ -12,12 +12,13 @@ from ..platforms import usable_cores
 from ..results.grid import Cell, axis_title, describe, show
 from ..results.searches import is_search
 from ..spec.sweep_options import Options
-from ..units import plural
+from ..units import in_words, plural
 from .capacity import expected_probes
 from .described import settled_by
 from .planning import plan, precision_of
 from .preparing import estimate_s
 from .probes import LIVE_S
+from .race import BUDGET_S
 
 if TYPE_CHECKING:
     from .api import Sweep
@@ -25,11 +26,9 @@ if TYPE_CHECKING:
 
 def dry_run(sweep: Sweep, options: Options) -> None:
     """Print the cells, their number and about how long they will take."""
-    from ..subject import subject_of
-
     sweep, options = settled_by(sweep, options)
     cells, options, grid = plan(sweep, options)
-    commands = {cell.label: subject_of(cell.template.protocol).commands(cell.template) for cell in cells}
+    commands = commands_of(cells)
     seeds, live = options.seeds or 0, options.live or 0
     precision = precision_of(sweep, options)
     if precision is not None and seeds:
@@ -41,33 +40,50 @@ def dry_run(sweep: Sweep, options: Options) -> None:
         print("  ".join(text.rjust(width) for text, width in zip(row, widths, strict=True)).rstrip())
     for each in grid.skipped:
         print(f"skipped {describe(each.point)}: {each.reason}")
-    for label, lines in commands.items():
-        if lines:
-            print(f"commands of {label}:", *lines, sep="\n  ")
+    for text in commands:
+        print(text)
     workers = options.jobs or usable_cores()
     if is_search(sweep.command, (cell.point for cell in cells)):
         _searches(cells, seeds, live, workers, sweep.runs)
         return
     simulated_s, live_s = estimate_s(cells, seeds, live, workers, sweep.runs)
     simulated, lives = sum(cell.of(seeds) for cell in cells), live * sum(cell.lives for cell in cells)
-    parts = [
-        f"{plural(simulated, 'simulated trial')} (about {simulated_s:.0f} s on {plural(workers, 'core')})",
-        f"{plural(lives, 'live trial')} (about {live_s:.0f} s)",
-    ]
-    print(f"{plural(len(cells), 'cell')}, {' and '.join(compress(parts, (simulated, lives))) or 'no trials'}")
+    print(f"{plural(len(cells), 'cell')}, {trials_text(simulated, simulated_s, lives, live_s, workers)}")
     if precision is not None and seeds:
         print(
             f"precision: after {precision.first} seeds per cell, {precision.step} more up to {precision.most} where "
             f"the interval of {axis_title(precision.metric)} is wider than +-{precision.width:.1%}"
         )
     if options.decide:
-        print(f"then a race, until the answer is decided or equal, for at most {options.budget_s:g} s in total")
+        print(race_text(options.budget_s or BUDGET_S))
     elif options.budget_s is not None and not (options.exact and not live):
         if options.exact:
             what = "it limits live trials, but not the requested seeds"
         else:
             what = "fewer seeds if that is short" + ", more if time is left" * (options.seeds_asked is None)
         print(f"budget {options.budget_s:g} s: {what}")
+
+
+def commands_of(cells: Sequence[Cell]) -> list[str]:
+    """Return the commands that start the servers of each cell that has any, under a heading."""
+    from ..subject import subject_of
+
+    found = {cell.label: subject_of(cell.template.protocol).commands(cell.template) for cell in cells}
+    return ["\n  ".join([f"commands of {label}:", *lines]) for label, lines in found.items() if lines]
+
+
+def trials_text(simulated: int, simulated_s: float, live: int, live_s: float, workers: int) -> str:
+    """Return the number of trials in each runtime, with the time that they take."""
+    parts = [
+        f"{plural(simulated, 'simulated trial')} (about {in_words(simulated_s)} on {plural(workers, 'core')})",
+        f"{plural(live, 'live trial')} (about {in_words(live_s)})",
+    ]
+    return " and ".join(compress(parts, (simulated, live))) or "no trials"
+
+
+def race_text(budget_s: float) -> str:
+    """Return what ``--decide`` adds."""
+    return f"then a race, until the answer is decided or equal, for at most {budget_s:g} s in total"
 
 
 def _searches(cells: Sequence[Cell], seeds: int, live: int, workers: int, entry: str) -> None:

@@ -84,7 +84,7 @@ def _execute(sweep: Sweep, options: Options, script: str, path: Path | None) -> 
     stop_on_sigterm()
     if options.explain:
         check_explainable(cell.template for cell in sweep.chosen(options))
-    target = None if options.publish is None else publishing.target_for(sweep, path, options)
+    target = None if options.publish is None else publishing.target_for(sweep.command, path, options)
     done = None if target is None else publishing.finished(sweep, options)
     options = replace(sweep.resolve(options), script="" if path is None else typed_name(path), reports=True)
     before = None if options.baseline is None else baseline(options.baseline, force=options.force)

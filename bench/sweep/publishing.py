@@ -7,7 +7,7 @@ import re
 import shlex
 import shutil
 from collections import defaultdict
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -61,7 +61,7 @@ class Target:
 
 
 def target_of(script: Path | None, options: Options) -> Target:
-    """Decide on the folder before anything runs.
+    """Decide on the folder of a script's result before anything runs.
 
     Raises:
         UsageError: the result would have no name of its own, replace other files, or need a path of this machine.
@@ -106,9 +106,9 @@ def named_target(command: str, options: Options) -> Target:
     return Target(None, "", folder)
 
 
-def target_for(sweep: Sweep, script: Path | None, options: Options) -> Target:
-    """Where a sweep is published, with or without a script."""
-    return named_target(sweep.command, options) if sweep.command and script is None else target_of(script, options)
+def target_for(command: str, script: Path | None, options: Options) -> Target:
+    """Where a sweep or a study is published. ``command`` built it, if it has no script."""
+    return named_target(command, options) if command and script is None else target_of(script, options)
 
 
 def folder_of(result: SweepResult, name: str) -> Path:
@@ -284,22 +284,38 @@ def gather(sweep: Sweep, options: Options, result: SweepResult, target: Target) 
     words += ["--cells", str(options.cells)] * (options.cells is not None)
     service = "default" if ran.calibration is None else "calibrated"
     words += ["--service", service] * (service != sweep.service)
-    words += ["--publish-as", options.publish] if options.publish else ["--publish"]
     # Workers finish in any order, which must not move an interval. Live trials keep theirs, as it is analysed.
     rows = [row for each in trials.values() for row in each]
     result = replace(result, rows=tuple(sorted(rows, key=lambda row: row.finished * (row.result.runtime == "ray"))))
-    origin = ran.sittings[-1]
-    record = Published(
-        command=shlex.join(words),
-        **{name: origin[name] for name in ORIGIN},
-        calibrated=ran.calibration is not None,
-        script_digest="" if target.script is None else script_digest(target.script),
+    record = msgspec.structs.replace(
+        record_of(words, options.publish, target, ran, rows),
         grid_digest=grid_digest(grid),
         cells=tuple(Ran(cell.point, len(trials[cell.index, "sim"]), len(trials[cell.index, "ray"])) for cell in cells),
-        servers=servers_of(row.result for row in rows),
     )
     measured = "" if target.script is None else measure_digest(target.script, sweep.measure)
     return Publication(record, result, cells, trials, measured)
+
+
+def record_of(
+    words: Sequence[str], label: str | None, target: Target, ran: Description, rows: Iterable[Row]
+) -> Published:
+    """The record of a sweep or a study, without its cells.
+
+    Args:
+        words: the command that runs it again, without ``--publish``.
+        label: that of ``--publish-as``.
+        target, ran, rows: where it goes, its description, and the trials that are published.
+    """
+    declared = "study" if words[1] == "tune" else "sweep"
+    return Published(
+        command=shlex.join([*words, *(["--publish-as", label] if label else ["--publish"])]),
+        **{name: ran.sittings[-1][name] for name in ORIGIN},
+        calibrated=ran.calibration is not None,
+        script_digest="" if target.script is None else script_digest(target.script, declared),
+        grid_digest="",
+        cells=(),
+        servers=servers_of(row.result for row in rows),
+    )
 
 
 def write(publication: Publication, sweep: Sweep, folder: Path) -> None:

@@ -34,8 +34,7 @@ from .budget import Budget
 from .confirming import Again, Contest
 from .declarations import Searched
 from .described import settled_by
-from .dryrun import dry_run
-from .estimate import warned
+from .dryrun import dry_run, warning
 from .goals import labels_of
 from .limiting import limits
 from .live import LiveResult, again_live
@@ -392,10 +391,10 @@ def _execute(study: Study, options: TuneOptions, script: str, path: Path | None)
 
 
 def _warn(study: Study, options: TuneOptions) -> None:
-    """Say of a long study how long it takes, and how to have a shorter one."""
+    """Say of a long study how long it takes, unless a budget limits it."""
     asked = resolve(study, options)
     check(asked)
-    if text := warned(asked, options.jobs):
+    if options.budget_s is None and (text := warning(asked, options.jobs)):
         print(f"{text} If you stop it with Ctrl-C, the finished trials are kept.", flush=True)
 
 

@@ -1,23 +1,30 @@
-"""``bench tune --dry-run``: the plan of a study in words."""
+"""``bench tune --dry-run``: what a study searches. Its commands, trials and time are told as those of a sweep."""
 
 from __future__ import annotations
 
-from ..results.grid import show
+import time
+
+from ..platforms import usable_cores
+from ..results.grid import Cell, show
 from ..spec.study_options import TuneOptions
+from ..sweep.dryrun import commands_of, race_text, trials_text
+from ..sweep.preparing import estimate_s
 from ..sweep.race import BUDGET_S
 from ..units import plural
 from . import promised
 from .budget import fresh_trials
 from .conditions import condition_text
-from .declarations import Choice, Range, scale_of
+from .declarations import Choice, Point, Range, scale_of
 from .described import settled_by
-from .estimate import told
 from .options import check, resolve, unused_settings
 from .runtimes import corners
+from .starts import starts
 from .study import LONG_S, YOURS, Study, shown_name
 from .sustained import rate_parameter
 
 MOST_LISTED = 12
+WORTH_A_WARNING_S = 1800.0
+"""A simulated study that may take longer says so before it begins."""
 
 
 def _within(name: str, range_: Range) -> str:
@@ -35,7 +42,6 @@ def dry_run(study: Study, options: TuneOptions) -> None:
     study = resolve(study, options)
     check(study)
     points = study.points
-    total = study.candidates if points is None else len(points)
     for name, value in study.parameters.items():
         print(f"{name}: {_within(name, value)}")
     if study.want:
@@ -52,29 +58,49 @@ def dry_run(study: Study, options: TuneOptions) -> None:
         print(f"{name}: {study.described(default.point)}{outside}")
     for line in (*study.stated, *promised.told(study)):
         print(line)
-    if study.command:
-        from ..subject import subject_of
-
-        point = next(iter(study.under_each((points or corners(study))[0])))
-        trial = study.build(point, 1)
-        if lines := subject_of(trial.protocol).commands(trial):
-            print(f"commands of {study.described(point)}:", *lines, sep="\n  ")
+    for text in commands_of([_cell(study, (points or corners(study))[0])]) if study.command else ():
+        print(text)
     if study.runtime == "ray":
         where = "the Ray cluster" if options.address else "this machine"
         print(f"live trials on {where}, {'one at a time' if options.jobs == 1 else 'side by side where CPUs allow'}")
-    again = fresh_trials(study)
-    how = "all there are" if points is not None else study.sampler
     seeds = f"{study.looks[0]} to " * (len(study.looks) > 1) + plural(study.looks[-1], "seed")
-    times = len(study.across) or 1
-    each = "each" + f" under {plural(times, 'condition')}" * bool(study.across)
-    most = f"{'at most ' * (len(study.looks) > 1)}{plural(total * study.looks[-1] * times, 'trial')}"
-    fresh = f"{again * times:,} on fresh seeds"
-    fresh = f"{'up to ' * (not study.fitted)}{fresh}, or more if a finalist fails"
-    print(f"{plural(total, 'candidate')} ({how}), {seeds} {each}: {most}, then {fresh}")
-    if study.fitted and study.constraints:
-        print(f"up to {study.most_candidates} candidates if noise calls for a wide margin")
-    print(told(study, total, again, options.jobs))
+    each = "each" + f" under {plural(len(study.across), 'condition')}" * bool(study.across)
+    candidates = f"{plural(study.planned, 'candidate')} ({study.sampler if points is None else 'all there are'})"
+    noisy = f", or up to {study.most_candidates} if they are noisy" * (study.fitted and bool(study.constraints))
+    print(f"{candidates}{noisy}, {seeds} {each}; then {plural(study.confirm, 'fresh seed')} for each finalist")
+    print(_size(study, options.jobs)[0])
     if options.decide:
-        print(f"then the finalists race, until {options.budget_s or BUDGET_S:g} s have passed in all")
+        print(race_text(options.budget_s or BUDGET_S))
+    elif options.budget_s is not None:
+        print(f"budget {options.budget_s:g} s: fewer candidates and fresh seeds if that is short")
     if rate_parameter(study):
         print(f"then a few trials of {LONG_S[0]} to {LONG_S[1]} s check that the recommended rate holds")
+
+
+def warning(study: Study, jobs: int | None = None) -> str:
+    """Return what a long or live study says before it begins; empty for any other."""
+    text, takes_s = _size(study, jobs)
+    return f"This study runs {text}. --budget limits that." * (study.runtime == "ray" or takes_s > WORTH_A_WARNING_S)
+
+
+def _size(study: Study, jobs: int | None) -> tuple[str, float]:
+    """Return the trials of the search and of the first finalists in words, and their time in seconds."""
+    workers, live = jobs or usable_cores(), study.runtime == "ray"
+    candidates = study.most_candidates if study.fitted and study.constraints else study.planned
+    trials = (candidates * study.looks[-1] + fresh_trials(study)) * (len(study.across) or 1)
+    if study.function is None:
+        # The lengths of live trials may differ, and are known without running any.
+        cells = [_cell(study, point) for point in (live and starts(study)) or corners(study)[:1]]
+        takes_s = trials * sum(estimate_s(cells, int(not live), int(live), workers, study.runs)) / len(cells)
+    else:
+        for seed in (1, 2):  # the first also imports what all need
+            began = time.perf_counter()
+            study.function(**study.arguments(corners(study)[0]), seed=seed)
+        takes_s = trials * (time.perf_counter() - began) / workers
+    text = trials_text(trials * (not live), takes_s, trials * live, takes_s, workers)
+    return f"up to {text}, and more if a finalist fails", takes_s
+
+
+def _cell(study: Study, point: Point) -> Cell:
+    """Return a candidate under its first condition."""
+    return Cell(0, study.set_to(point), study.build(point, 1))

@@ -68,8 +68,7 @@ class Progress:
             if not sample(complete, name) and not name.endswith(SEEN):
                 self.note(f"no trial so far could measure '{name}'; without it nothing can be recommended")
         self._checked = True
-        total = study.candidates if study.points is None else len(study.points)
-        total = total if tried <= total else study.most_candidates
+        total = study.planned if tried <= study.planned else study.most_candidates
         self._board.phase = f"{self._text}, {tried} of {plural(total, 'candidate')}"
         self._estimate(tried, total)
 

@@ -16,10 +16,8 @@ from ..errors import UsageError
 from ..report.pages.publication import write_benchmark, write_plots, write_texts
 from ..spec.study_options import TuneOptions
 from ..spec.sweep_options import Options
-from ..sweep.digests import script_digest
-from ..sweep.published import Published, servers_of, write_basis
-from ..sweep.publishing import Target, named_target, replacing
-from ..sweep.publishing import target_of as sweep_target
+from ..sweep.published import write_basis
+from ..sweep.publishing import Target, record_of, replacing, target_for
 from .as_sweep import Trials
 from .log import Log, Measurement, read, same_point
 from .measuring import Measuring
@@ -54,28 +52,28 @@ def target_of(study: Study, options: TuneOptions, script: Path | None) -> Target
     if any(getattr(typed, name) != getattr(begun, name) for name in compared):
         raise UsageError(f"the study in {options.out} has other settings: give those that it ran with")
     where = Options(overrides=(*options.settings, *options.changes), out=options.out, publish=options.publish)
-    return named_target(study.command, where) if study.command and script is None else sweep_target(script, where)
+    return target_for(study.command, script, where)
 
 
-def _command(study: Study, options: TuneOptions, result: StudyResult, target: Target) -> str:
-    given = {
-        "--for": options.system,
-        "--want": options.want,
-        "--runtime": result.runtime if study.command else options.runtime,
-        "--address": "auto" if options.address and result.real else None,  # a simulation is the same anywhere
-        "--candidates": result.candidates,
-        "--seeds": result.looks[0] if len(result.looks) == 1 and result.looks != tuple(study.looks) else None,
-        "--confirm": result.confirm,
-        "--sampler": result.sampler if result.sampler != study.sampler or study.command else None,
-        "--seed": result.seed if result.seed != study.seed else None,
-    }
-    flags = [str(word) for flag, value in given.items() if value is not None for word in (flag, value)]
-    flags += ["--decide"] * result.raced + ["--no-decide"] * options.no_decide
-    flags += [word for each in options.across for word in ("--across", each)]
-    flags += [word for note in result.stated if note not in study.stated for word in ("--note", note)]
-    label = ["--publish-as", options.publish] if options.publish else ["--publish"]
+def _command(study: Study, options: TuneOptions, result: StudyResult, target: Target) -> list[str]:
+    """The words that run the study again, with the sizes that it had."""
+    again = TuneOptions(
+        system=options.system,
+        want=options.want,
+        runtime=result.runtime if study.command else options.runtime,
+        address="auto" if options.address and result.real else None,  # a simulation is the same anywhere
+        candidates=result.candidates,
+        seeds=result.looks[0] if len(result.looks) == 1 and result.looks != tuple(study.looks) else None,
+        confirm=result.confirm,
+        sampler=result.sampler if result.sampler != study.sampler or study.command else None,
+        seed=result.seed if result.seed != study.seed else None,
+        decide=result.raced,
+        no_decide=options.no_decide,
+        notes=tuple(note for note in result.stated if note not in study.stated),
+    )
     subject = [target.typed, *options.settings, *options.changes] if target.script else shlex.split(study.command)
-    return shlex.join(["bench", "tune", *subject, *flags, *label])
+    across = [word for each in options.across for word in ("--across", each)]
+    return ["bench", "tune", *subject, *across, *again.words()]
 
 
 def _reference(study: Study, result: StudyResult, folder: Path) -> list[Measurement]:
@@ -100,16 +98,9 @@ def publish(study: Study, options: TuneOptions, result: StudyResult, folder: Pat
     if result.cut_short:
         raise UsageError("nothing is published, as the budget was too short: resume the study with --out")
     trials = Trials.load(result, folder)
-    origin, top = result.sittings[-1], opening_of(trials)
-    record = Published(
-        command=_command(study, options, result, target),
-        **{name: origin[name] for name in ("commit", "dirty", "code_version", "time", "machine", "versions")},
-        calibrated=False,
-        script_digest="" if target.script is None else script_digest(target.script, "study"),
-        grid_digest="",
-        cells=(),
-        servers=servers_of(each.result for each in trials.sweep.rows if each.result.protocol),
-    )
+    top, ran = opening_of(trials), [each for each in trials.sweep.rows if each.result.protocol]
+    words = _command(study, options, result, target)
+    record = record_of(words, options.publish, target, trials.sweep.description, ran)
     reference = _reference(resolve(study, replace(options, out=folder)), result, folder)
     with replacing(target.folder) as new:
         answer = [top.lead, *top.warnings, " ".join(top.facts), *top.cautions]

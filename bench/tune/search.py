@@ -321,7 +321,7 @@ def run(
     first = starts(study) if points is None else points
     for point in first:
         optimiser.enqueue_trial(_for_optuna(point, study))
-    total = study.candidates if points is None else len(points)
+    total = study.planned
     generations = generations or Generations(study)
     generation = 0
     while (done := len(search.candidates)) < total and generations.goes_on():

@@ -221,6 +221,11 @@ class Study:
         return self.sampler == "fit" and self.points is None
 
     @property
+    def planned(self) -> int:
+        """The number of candidates, which is that of all combinations if they are few."""
+        return self.candidates if (points := self.points) is None else len(points)
+
+    @property
     def most_candidates(self) -> int:
         """The number of proposals if the trials are noisy."""
         return self.candidates * (LONGER_SEARCH if self.fitted else 1)

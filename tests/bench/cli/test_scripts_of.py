@@ -233,7 +233,7 @@ def test_a_study_runs_resumes_and_is_published_under_its_scripts_name(bench):
     assert done.exit_code == 0, done.output
     result, folder = StudyResult.load(Path("first")), Path("results/scripts/best-hot")
     assert (result.name, result.question, result.want) == ("best", "How many?", "p99")
-    assert Published.read(folder).command.startswith("bench tune best.py --keys 2 --want p99 --runtime sim ")
+    assert Published.read(folder).command.startswith("bench tune best.py --keys 2 --want p99 --candidates 36 ")
     assert examine(folder).state == "current"
     assert bench(*shlex.split(result.resume)[1:], "--out", "first").exit_code == 0
     assert StudyResult.load(Path("first")).trials == result.trials

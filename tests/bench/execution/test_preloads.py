@@ -27,7 +27,7 @@ def test_an_estimate_scales_a_sample_and_never_runs_all_keys(monkeypatch: pytest
     monkeypatch.setattr(preloads.time, "perf_counter", lambda: 2 * len(written) + sum(written) / 1000)
     trial = bench.make_trial("raft", keys=600_000, preload=True)
     simulated_s, _ = preparing.estimate_s([Cell(0, {}, trial)], 3, 0, 1, ENTRY)
-    assert simulated_s == pytest.approx(3 * 602, rel=0.001)
+    assert simulated_s == pytest.approx(3 * (600 + 2 * preparing.PART), rel=0.001)
     assert "600,000 keys will take about 10 minutes" in preloads.announcement([trial])
     assert max(written) == preloads.SAMPLE
 

@@ -4,25 +4,22 @@ from types import SimpleNamespace
 
 import pytest
 
+from bench.results.grid import Cell
+from bench.sweep import preparing
 from bench.trial import Trial
-from bench.tune import estimate
-from bench.tune.estimate import in_words, told, warned
+from bench.tune import TuneOptions, dryrun
+from bench.tune.options import resolve
+from bench.units import in_words
 
 from . import studies
 
 
-def test_a_long_study_offers_less(monkeypatch: pytest.MonkeyPatch) -> None:
-    study = studies.study(candidates=24, confirm=6)
-    monkeypatch.setattr("bench.tune.estimate.trial_s", lambda study: (60.0, False))
-    assert told(study, 24, 60, jobs=2).endswith("; --candidates 8 --seeds 3 --confirm 6 takes 42 minutes")
-    assert "--candidates" not in told(studies.study(candidates=8, confirm=6, looks=(3,)), 8, 60, jobs=2)
-    assert warned(study, jobs=2).startswith("This study takes about ")
-    monkeypatch.setattr("bench.tune.estimate.trial_s", lambda study: (0.01, False))
-    assert "--candidates" not in told(study, 24, 60, jobs=2) and not warned(study, jobs=2)
-
-
-def test_a_trial_of_the_study_is_timed() -> None:
-    assert told(studies.study(candidates=24, confirm=6), 24, 60, jobs=1).startswith("about ")
+@pytest.mark.parametrize(("trial_s", "said"), [(90.0, ["54 simulated trials", "40 minutes on 2 cores"]), (1.0, [])])
+def test_a_long_study_says_how_long_it_takes(trial_s: float, said: list[str], monkeypatch: pytest.MonkeyPatch) -> None:
+    """Six candidates have four seeds each, and six finalists five."""
+    monkeypatch.setattr(preparing, "_simulated_s", lambda trial, entry: trial_s)
+    text = dryrun.warning(resolve(studies.trials(finalists=6), TuneOptions()), jobs=2)
+    assert bool(text) == bool(said) and all(each in text for each in said)
 
 
 @pytest.mark.parametrize(("speed", "ran_s"), [(0.1, [0.25, 0.25, 5.0]), (100.0, [0.25, 0.25])])
@@ -33,9 +30,10 @@ def test_of_a_slow_trial_only_a_piece_is_run(monkeypatch: pytest.MonkeyPatch, sp
         ran.append(trial.duration / 1e9)
         clock[0] += speed * trial.duration / 1e9
 
-    monkeypatch.setattr(estimate, "run_one", run)
-    monkeypatch.setattr(estimate, "time", SimpleNamespace(perf_counter=lambda: clock[0]))
-    assert estimate.trial_s(studies.trials()) == (pytest.approx(5 * speed), False) and ran == ran_s
+    monkeypatch.setattr(preparing, "run_one", run)
+    monkeypatch.setattr(preparing, "time", SimpleNamespace(perf_counter=lambda: clock[0]))
+    simulated_s, _ = preparing.estimate_s([Cell(0, {}, studies.trial(3, 0.5))], 1, 0, 1, studies.trials().runs)
+    assert simulated_s == pytest.approx(5 * speed) and ran == ran_s
 
 
 @pytest.mark.parametrize(
