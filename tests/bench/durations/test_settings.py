@@ -88,7 +88,7 @@ def test_a_dry_run_says_what_was_read(capsys):
 
 
 def test_a_study_says_what_was_read_and_estimates_rates_from_it(capsys, monkeypatch):
-    monkeypatch.setattr(dryrun, "told", lambda *_: "")  # the estimate of the time runs trials
+    monkeypatch.setattr(dryrun, "_size", lambda *_: ("", 0.0))  # the estimate of the time runs trials
     Path("ping.csv").write_text("time,rtt_ms\n0,2\n1,4\n")
     options = studies.TuneOptions(settings=["stall=own.csv", "network=ping.csv"], dry_run=True)
     studies.execute(load(ELECTION), options)
