@@ -50,6 +50,10 @@ class Context(Protocol):
         """(earliest, latest) wall time that it can be now, as TrueTime's ``TT.now()``."""
         ...
 
+    def speed(self) -> float:
+        """The speed of this node's CPU now; 1 is usual. A timer that stands for work lasts its time divided by this."""
+        ...
+
     # net
     def send(self, to: str, message: Any, *, early: bool = False) -> None:
         """Send ``message`` to node ``to``; a node may send to itself, which takes another turn and no network.

@@ -198,6 +198,9 @@ class Family:
             protocols whose papers name it differently.
         numbers: (server config, client config, servers) -> the number that each parameter with a named value, such as
             QUORUM, stands for. A study then finds the default in a range of numbers.
+        per_server: the server's parameters that may differ between servers, as in ``n1.vnodes=48``. Each server's
+            configuration then has its own value. One that must know all values also declares the field
+            ``NAME_by_server`` (:data:`protocols.parameters.ByServer`).
         background: parameters in seconds that no client ever waits for, such as how long a key is retained. The time
             allowed for liveness and the clients' timeouts are derived from all others whose names end in ``_s``.
         kind: of the workload that its clients are given unless another is asked for (:mod:`bench.workload`).
@@ -317,6 +320,7 @@ class Family:
     check_size: Callable[[Any, int], object] | None = None
     aliases: Mapping[str, str] = field(default_factory=dict)
     numbers: Callable[[Any, Any, int], Mapping[str, int]] | None = None
+    per_server: tuple[str, ...] = ()
     background: tuple[str, ...] = ()
 
     # The workloads that it serves, and what it promises of their histories.

@@ -204,7 +204,7 @@ def assess(
         faults=faults,
         costs=record.costs,
         utilization=busiest,
-        projection=project(record.costs),
+        projection=project(record.costs, None if trial.runtime == "sim" else trial.speeds),
         bias=record.bias,
         clock=_clock_report(record),
         timeline=timeline(requests.history, end, 0.0 if gap is None else gap.unavailable),
@@ -258,7 +258,7 @@ def _without_repaired_reads(record: RunRecord, requests: Requests) -> RunRecord:
 
 def _warnings(trial: Trial, record: RunRecord, family: Family) -> tuple[str, ...]:
     shed = [in_flight(trial, family).warning] if record.shed else []
-    return (*record.warnings, *shed, *delay_warnings(record.link_delays))
+    return (*record.warnings, *shed, *delay_warnings(record.link_delays), *machine.slower_disks(trial, record.costs))
 
 
 def _steady_since_s(history: History, until: int) -> float | None:

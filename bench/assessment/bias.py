@@ -172,9 +172,13 @@ def harness_share(machine: MachineBias, bias: Bias, costs: Mapping[str, NodeCost
     return cpu_on(machine, bias, {}) / used if used else 0.0
 
 
-def project(costs: dict[str, NodeCost]) -> Projection | None:
-    """See :class:`bench.trial.Projection`; None where the CPU time of an operation was not measured."""
-    cpu = {name: cost.cpu_per_operation_s for name, cost in costs.items() if cost.cpu_per_operation_s}
+def project(costs: dict[str, NodeCost], speeds: Mapping[str, float] | None = None) -> Projection | None:
+    """See :class:`bench.trial.Projection`; None where the CPU time of an operation was not measured.
+
+    ``speeds`` has the share of a core that each slow machine of a live trial gets.
+    """
+    speeds = speeds or {}
+    cpu = {name: used / speeds.get(name, 1) for name, cost in costs.items() if (used := cost.cpu_per_operation_s)}
     if not cpu:
         return None
     busiest = max(cpu, key=lambda name: (cpu[name] or 0.0, name))

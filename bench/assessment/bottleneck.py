@@ -136,10 +136,11 @@ def _sharing(trial: Result) -> int:
 def _process_cpu(trial: Result) -> dict[str, float]:
     """The cores that each process of servers used while it ran, by the name of its first node."""
     cpu: dict[str, float] = {}
+    speeds = trial.spec.speeds if trial.runtime != "sim" else {}  # a slow live machine runs only for that share
     names, sharing = sorted(trial.costs, key=lambda name: (len(name), name)), _sharing(trial)
     for first in range(0, len(names), sharing):
         nodes = names[first : first + sharing]
-        used = sum(trial.costs[name].load_cpu or 0.0 for name in nodes)
+        used = sum((trial.costs[name].load_cpu or 0.0) / speeds.get(name, 1.0) for name in nodes)
         cpu[nodes[0]] = used / max(_running(trial, name) for name in nodes)
     return cpu
 

@@ -45,7 +45,7 @@ def _of_processes(result: Result, bias: Bias) -> Iterator[Delay]:
     yield Delay("late links", bias.link_lateness_p50_s, bias.link_lateness_p99_s, bias.link_lateness_max_s)
     yield Delay("garbage collection", 0.0, 0.0, bias.gc_pause_max_s)
     # A fault that stops a node, or the node's own work, makes its timers late too. That is the system's behaviour.
-    stopped = any(fault.kind in STOPPING for fault in result.faults)
+    stopped = bool(result.spec.speeds) or any(fault.kind in STOPPING for fault in result.faults)
     if not stopped and all((cost.load_cpu or 0.0) < BUSY_NODE for cost in result.costs.values()):
         yield Delay("late timers", bias.timer_lateness_p50_s, bias.timer_lateness_p99_s, bias.timer_lateness_max_s)
     # Processes that lose a share of their CPU time add at most that share to a typical response.
@@ -59,11 +59,13 @@ def _of_processes(result: Result, bias: Bias) -> Iterator[Delay]:
 def _of_disks(result: Result) -> Iterator[Delay]:
     """A sync's usual time is part of the system's latency, so only the time beyond it counts."""
     slowed = {node for fault in result.faults if fault.kind in (*STOPPING, "slow-disk") for node in fault.targets}
+    slowed |= result.spec.speeds.keys()
+    stated = result.spec.sync_times
     for node, cost in result.costs.items():
         if node in slowed or not cost.fsync_p50_s:
             continue
         usual_s = cost.fsync_p50_s
         if result.floor is not None and result.floor.fsync_p99_s:  # the disk may have been slow throughout the trial
-            usual_s = min(usual_s, result.floor.fsync_p99_s)
+            usual_s = min(usual_s, max(result.floor.fsync_p99_s, stated.get(node, 0) / 1e9))
         times = cost.fsync_p50_s, cost.fsync_p99_s, cost.fsync_max_s
         yield Delay("slow syncs", *(max(0.0, each - usual_s) for each in times))

@@ -14,13 +14,13 @@ import msgspec
 
 from ..checkers.harm import Harms
 from ..checkers.verdict import Verdict
-from ..faults.spec import FaultRecord
+from ..faults.spec import FaultRecord, SlowDisk
 from ..trial import Bias, NodeCost, Result, Trial
 from ..trial.harness import GENERATOR_BUSY, GENERATOR_LATE
 from ..trial.promises import LIVENESS
 from ..trial.record import RunRecord
 from ..trial.void import VoidCause
-from ..units import plural
+from ..units import plural, rounded_duration
 from .bias import RELAY_CPU, SATURATED, fullest
 
 LATE_S = 0.1
@@ -30,6 +30,8 @@ SILENT_S = 1.0
 """Relays that do not hear each other for this long have caused a partition that the trial did not ask for."""
 BUSY_NODE = 0.5
 """Share of a core from which a node's own handlers may be what delays its timers."""
+WAKING_S = 0.0003
+"""What a thread that waits out a sync usually oversleeps."""
 STOPPING = frozenset({"pause", "stall", "suspend", "slow-node"})
 """Kinds of faults that make timers late on purpose."""
 
@@ -108,6 +110,19 @@ def _saturation(bias: Bias, costs: Mapping[str, NodeCost]) -> str:
         return f"a relay used {cpu:.0%} of one core"
     busiest = fullest(bias, costs)
     return f"the trial used {busiest.text}" if busiest is not None and busiest.share > SATURATED else ""
+
+
+def slower_disks(trial: Trial, costs: Mapping[str, NodeCost]) -> list[str]:
+    """A warning if the real disks of actors took much longer to sync than the trial gave their machines."""
+    if trial.runtime == "sim" or trial.nemesis or any(isinstance(each, SlowDisk) for each in trial.faults):
+        return []
+    given_s = {name: ns / 1e9 for name, ns in trial.sync_times.items() if name in costs and name not in trial.speeds}
+    slower = [
+        f"{rounded_duration(took_s)} on {name}, not {rounded_duration(given_s[name])}"
+        for name in given_s
+        if (took_s := costs[name].fsync_p50_s or 0.0) > 1.5 * given_s[name] + WAKING_S
+    ]
+    return [f"fsync cannot make a real disk faster: a typical sync took {'; '.join(slower)}"] if slower else []
 
 
 def excuse(verdicts: Iterable[Verdict], cause: str) -> list[Verdict]:

@@ -29,7 +29,7 @@ from ..spec.trial_options import TrialOptions
 from ..subject import subject_of
 from ..trial import Trial
 from ..trial.mutation import find_mutant
-from ..trial.params import build_configs, read_params
+from ..trial.params import build_configs, own_configs, read_params
 from ..workload.spec import Workload
 from .progress import progress
 from .scenario import show_steps
@@ -103,6 +103,8 @@ def explore(protocol: str, given: dict[str, Any], *, json_to: str | None, store:
         chance=given["chance"],
     )
     server_config, client_config = build_configs(family, params, scope.nodes)
+    if own_configs(family, params, scope.nodes):
+        raise UsageError("an exhaustive search gives all servers the same parameters: leave out those of single ones")
     with progress(quiet) as say:
         explorer = Explorer(
             family, server_config, client_config, scope, states=given["states"], budget_s=given["budget"], say=say

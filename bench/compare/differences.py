@@ -29,12 +29,16 @@ CONDITIONS = {
     "server_links": "network",
     "faults": "faults",
     "nemesis": "faults",
+    "cpu": "machines",
+    "fsync": "machines",
+    "machines": "machines",
 }
 """The fields of a trial that say what the system was exposed to. Any other is a change to the system."""
 MACHINES = "machines"
 NANOSECONDS = frozenset({
     "duration", "warmup", "liveness", "default_liveness", "clock_offset", "service.message", "service.fsync",
     "service.wakeup", "service.fence", "nemesis.interval", "nemesis.length", "nemesis.quiet", "network.regions.rtt",
+    "fsync",
 })  # fmt: skip
 LONGEST_TEXT = 100
 

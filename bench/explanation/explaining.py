@@ -166,9 +166,10 @@ def _sources(cells: Sequence[_Cell]) -> Iterator[str]:
     simulated = [cell for cell in cells if cell.trials]
     if live := [cell for cell in simulated if cell.group.runtime != "sim"]:
         spec = live[0].group.trials[0].spec
+        sync = spec.service.fsync if spec.fsync is None else spec.fsync
         yield (
             "The trials were live, so the same cells were simulated for the split, and the measured mean stands beside "
-            f"it. A simulated sync takes {exact_duration(spec.service.fsync)}, and only injected delays count."
+            f"it. A simulated sync takes {exact_duration(sync)}, and only injected delays count."
         )
     if changed := [cell.group.name for cell in simulated if cell.group.runtime == "sim" and cell.measured]:
         yield (

@@ -34,6 +34,8 @@ from .periods import Period, Times, lowest_from_here_on, within
 
 Rows = NDArray[np.bool_]
 
+PUNCTUAL = 50_000_000
+"""ns by which a live fault may miss the start or the end of the load, and still last for all of it."""
 FEWEST = 20
 """Fewer requests than this give no rate and no percentiles."""
 SEVERAL = 3
@@ -145,7 +147,23 @@ class Requests:
     @property
     def disturbances(self) -> tuple[FaultRecord, ...]:
         """The faults that have the phases: the failures, or without any, the changes of the load after the warm-up."""
-        return self.failures or tuple(each for each in self.faults if (each.end or 0) > self.start) or self.faults
+        events = self.events
+        failures = tuple(each for each in events if each.kind not in NO_FAILURES)
+        return failures or tuple(each for each in events if (each.end or 0) > self.start) or events
+
+    @cached_property
+    def events(self) -> tuple[FaultRecord, ...]:
+        """The faults without the failures that last for the whole load, which are conditions of the others.
+
+        If there are no others, they stay, and the whole load is their phase.
+        """
+        slack = min(PUNCTUAL, self.end // 20)
+
+        def is_condition(fault: FaultRecord) -> bool:
+            whole = fault.start <= slack and (fault.end is None or fault.end >= self.end - slack)
+            return whole and fault.kind not in NO_FAILURES
+
+        return tuple(each for each in self.faults if not is_condition(each)) or self.faults
 
     def steady(self, times: Times) -> Times:
         """The times by which the trial's own rate would have offered as many requests as were due by these."""
@@ -229,7 +247,7 @@ class Requests:
     @cached_property
     def slowest_in_calm(self) -> int:
         """The highest latency before the first fault, or in the first half of a load without faults."""
-        return self._slowest_before(self.faults[0].start if self.faults else self.end // 2)
+        return self._slowest_before(self.events[0].start if self.events else self.end // 2)
 
     def _slowest_before(self, until: int) -> int:
         """The highest latency up to some time. Before the first answer, it is at most twice the lowest of its kind."""

@@ -5,7 +5,7 @@ Each is absent from a trial that does not measure it.
 
 from __future__ import annotations
 
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Mapping, Sequence
 
 from protocols.family import Family
@@ -110,8 +110,11 @@ def busiest_node(marks: Sequence[Mark], start: int, end: int) -> dict[str, float
         return {}
     most = max(Counter(mark.node for mark in worked).values())
     found = {"busiest_node_share": most / len(worked)}
-    if work_s := worked[0].fields.get("seconds"):
-        found["busiest_node_utilization"] = min(1.0, most * work_s / seconds(end - start))
+    busy_s: defaultdict[str, float] = defaultdict(float)
+    for mark in worked:
+        busy_s[mark.node] += mark.fields.get("seconds") or 0.0
+    if longest_s := max(busy_s.values()):
+        found["busiest_node_utilization"] = min(1.0, longest_s / seconds(end - start))
     return found
 
 

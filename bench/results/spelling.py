@@ -19,6 +19,10 @@ from ..units import parse_duration, seconds
 
 DIGITS = 12
 """The significant digits of a number that count. The arithmetic of ``numpy.arange`` disturbs the later ones."""
+_TIMES = (
+    "duration", "warmup", "clock_offset", "nemesis_interval", "nemesis_length", "fsync", "message_time", "wakeup_time",
+)  # fmt: skip
+"""The axes on which a bare number is seconds."""
 _SEPARATORS = re.compile(r"(\.\.|[()=:])|[,+\s]+")
 
 
@@ -46,7 +50,7 @@ def meaning(name: str, value: Any) -> Hashable:
     words = [word for word in _SEPARATORS.split(value) if word]
     # A script's own labels may differ in nothing but their punctuation or their digits, as versions do.
     timed = any(isinstance(_number(word), float) and word[-1].isalpha() for word in words)
-    if not timed and name not in ("duration", "warmup", "clock_offset", "nemesis_interval", "nemesis_length"):
+    if not timed and name.rpartition(".")[2] not in _TIMES:
         return 0.0 if value == "0" else value
     return _number(words[0]) if len(words) == 1 else tuple(map(_number, words))
 

@@ -16,11 +16,13 @@ from ..network.latency import Empirical
 from ..network.placement import in_turn, placed, region_lists
 from ..subject import subject_of
 from ..trial import Trial
+from ..trial.machines import values_of
 from ..trial.params import build_configs
+from ..trial.places import split_place
 from ..units import exact_duration, parse_duration, seconds
 from .grid import UNUSED, frozen
 
-TIMES = ("duration", "warmup", "liveness", "default_liveness", "clock_offset")
+TIMES = ("duration", "warmup", "liveness", "default_liveness", "clock_offset", "fsync")
 ONLY_IN = {
     "sim": ("service", "clock_offset", "clock_drift_ppm", "invariants", "codec"),
     "ray": ("actor_nodes", "restart", "link", "generators", "machine_per_server"),
@@ -44,7 +46,8 @@ def variables(trial: Trial, parameters: Iterable[str] = ()) -> dict[str, Any]:
     fields |= _regions(trial)
     idle = {"seed", "runtime", "params", "derived", *ONLY_IN["ray" if trial.runtime == "sim" else "sim"]}
     defaults = _defaults(trial) if set(parameters) - set(trial.params) else {}
-    params = {name: _plain(trial.params.get(name, defaults.get(name, UNUSED))) for name in parameters}
+    common = defaults | trial.params  # a server without a value of its own has that of all
+    params = {name: _plain(trial.params.get(name, common.get(split_place(name)[1], UNUSED))) for name in parameters}
     options = {RENAMED.get(name, name): _value(name, value) for name, value in fields.items() if name not in idle}
     return {LOAD * (name in params) + name: value for name, value in options.items()} | params
 
@@ -87,6 +90,8 @@ def _value(name: str, value: Any) -> Any:
         return bool(value)
     if value is None or value == ():
         return "none"
+    if name == "machines":
+        return "; ".join(f"{each.of}: " + " ".join(f"{k}={v:g}" for k, v in values_of(each).items()) for each in value)
     if name in TIMES:
         return exact_duration(value)
     if name in ("latency", "client_latency"):

@@ -90,6 +90,10 @@ class Child:
         """See :class:`Context`."""
         return self.engine.interval()
 
+    def speed(self) -> float:
+        """See :class:`Context`."""
+        return self.engine.speed()
+
     def send(self, to: str, message: Any, early: bool = False) -> None:
         """See :class:`Context`."""
         self.engine.send(to, Scoped(self.path, message), early)

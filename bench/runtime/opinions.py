@@ -14,8 +14,10 @@ from ..checkers.verdict import Verdict
 from ..metrics.detection import DEEMED_DOWN, changes, lives
 from ..network.spec import loses_messages
 from ..trial import Trial
+from ..trial.params import server_configs
 from ..trial.record import RunRecord
 from ..trial.repairs import repair_time
+from ..trial.timing import timing_of
 
 DISTURBING = ("pause", "stall", "partition", "slow-node", "slow-link", "lossy-link", "slow-disk", "clock-drift", "cut",
               "send-omission", "receive-omission", "byzantine", "suspend", "clock-error", "leap-second",
@@ -82,6 +84,13 @@ def agreed(record: RunRecord, servers: int, since: int, until: int) -> int:
     return last if right() else until
 
 
+def settling_time(trial: Trial, family: Family) -> int:
+    """The ns after which even the server with the slowest detector must know who is up."""
+    assert family.opinions is not None
+    configs = server_configs(family, timing_of(trial, family).params, trial.nodes)
+    return round(max(family.opinions.settles(each, trial.nodes) for each in configs) * 1e9) + repair_time(trial)
+
+
 def judge(trial: Trial, record: RunRecord, family: Family) -> list[Verdict]:
     """Whether all servers found out who is up: each time the run waited for that, and before the heal if it was calm.
 
@@ -94,9 +103,7 @@ def judge(trial: Trial, record: RunRecord, family: Family) -> list[Verdict]:
     if family.opinions is None:
         return []
     times = list(record.quiet)
-    config = family.server_config(**{name: value for name, value in trial.params.items()
-                                     if name in family.server_config.__struct_fields__})  # fmt: skip
-    settles = round(family.opinions.settles(config, trial.nodes) * 1e9) + repair_time(trial)
+    settles = settling_time(trial, family)
     if calm(record, settles) and not (trial.runtime == "ray" and trial.network.loss):
         times.insert(0, (record.load_end, True))
     excused = settles if loses_messages(trial.network) else 0

@@ -150,6 +150,10 @@ class Root:
         """See :class:`Context`."""
         return self.world.interval_of(self.id)
 
+    def speed(self) -> float:
+        """See :class:`Context`."""
+        return self.world.speed_of(self.id)
+
     def send(self, to: str, message: Any, early: bool = False) -> None:
         """See :class:`Context`. CPython calls a function more slowly if it has a keyword-only parameter."""
         if early and not self.disk_full:

@@ -26,6 +26,10 @@ class World(Protocol):
         """That node's TrueTime interval, ns."""
         ...
 
+    def speed_of(self, node: str) -> float:
+        """The speed of that node's CPU, with the faults in force."""
+        ...
+
     def arm(self, engine: Root, timer: TimerId, delay: int) -> None:
         """Call ``engine.fire(timer)`` after ``delay`` ns of its monotonic clock; replaces a pending one."""
         ...

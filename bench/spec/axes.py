@@ -14,8 +14,10 @@ from ..results.grid import split
 from ..results.spelling import tidy
 from ..results.variables import LOAD
 from ..trial.param_values import format_value
+from ..trial.places import split_place
 from ..trial.presets import axis_preset
 from .declaration import Option, listed_values
+from .machines import TYPES
 from .scalars import plain, seconds_with_unit, with_unit
 from .structures import Fault, Regions
 from .trial_options import TrialOptions
@@ -140,13 +142,15 @@ def _shown(name: str, given: Any) -> str:
 
 def option_of(name: str) -> Option | None:
     """The option that an axis of this name stands for, unless a parameter or a placeholder has the name."""
-    option = TrialOptions.declared().get(name.removeprefix(LOAD))
+    place, rest = split_place(name)
+    option = TrialOptions.declared().get(rest if place and rest in TYPES else name.removeprefix(LOAD))
     return option if option is not None and option.axis else None
 
 
 def axis_name(typed: str) -> str:
-    """The name of an axis, which may be typed with hyphens. Those in the arguments of a program are meant."""
-    return typed if typed.startswith(("arg.", "env.")) else typed.replace("-", "_")
+    """The name of an axis, which may be typed with hyphens. Those of a region or a program's argument are meant."""
+    place, dot, name = typed.rpartition(".")
+    return typed if typed.startswith(("arg.", "env.")) else place + dot + name.replace("-", "_")
 
 
 def typed_axes(words: Sequence[str]) -> dict[str, Axis]:

@@ -20,6 +20,7 @@ from ..network.presets import NETWORKS
 from ..subject import subject_of
 from ..trial import Trial
 from ..trial.derived import CLOSED_LOOP, Derived
+from ..trial.machines import values_of
 from ..trial.timing import timing_of
 from ..trial.torture import torture
 from ..workload.loads import REGISTER, only_reads, other_mixes
@@ -30,6 +31,7 @@ from .building.network import MEASURED
 from .defaults import default_nodes
 from .deriving import Aim, derive
 from .links import with_default_links
+from .machines import Given
 from .structures import Places
 from .trial_options import TrialOptions
 
@@ -50,7 +52,7 @@ def param_options(params: Mapping[str, Any]) -> str:
 def command_of(trial: Trial, typed: TrialOptions | None = None, address: str | None = None) -> str:
     """The ``bench run`` command that runs this trial again, on the cluster at ``address`` if it ran on one.
 
-    Flags do not reach everything (service times; regions and measured latencies, unless ``typed``, the options that
+    Flags do not reach everything (a Python object; regions and measured latencies, unless ``typed``, the options that
     the trial was made from, name their files): such a trial is run again by ``bench replay``, and the command here is
     only close to it.
     """
@@ -82,6 +84,7 @@ def options_of(trial: Trial, typed: TrialOptions | None = None) -> TrialOptions:
             if name in ALWAYS or value != attrgetter(each.into)(default):
                 values[name] = value
     values |= _load(trial, default) | _network(trial, typed or TrialOptions()) | _faults(trial) | _parameters(trial)
+    values["machine"] = tuple(Given(each.of, tuple(values_of(each).items())) for each in trial.machines)
     if trial.connect is not None:
         values["nodes"] = None
     if not trial.derives_liveness:

@@ -211,9 +211,9 @@ class Experiment:
         if name in self.vocabulary.parameters:
             return replace(options, param=(*options.param, (name, self.vocabulary.parameter_value(name, label, value))))
         option = self.vocabulary.option(name)
-        if getattr(options, option.name) is not None:
+        if options.value_of(option.name) is not None:
             raise UsageError(f"{option.name} is given twice: leave out the axis or the option")
-        return replace(options, **{option.name: self.vocabulary.option_value(name, value)})
+        return options.with_value(option.name, self.vocabulary.option_value(name, value))
 
     @property
     def draws_by_seed(self) -> bool:

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from pathlib import Path
-from typing import Any, Generic, TypeVar
+from typing import Any, Generic, Literal, TypeVar
 
 from protocols.family import Family
 
@@ -16,6 +16,7 @@ from ..faults.placeholders import FAULT, NONE, fills, placeholders, placeholders
 from ..subject import protocol_of
 from .axes import PROTOCOL, Axis, axis_words
 from .declaration import Layer
+from .machines import axis_names
 from .trial_options import TrialOptions, with_rivals
 from .variants import FLAG, Variant, variants_of
 from .vocabulary import Vocabulary
@@ -61,6 +62,19 @@ class Spec(Generic[How]):
         """The protocols as a command line names them."""
         return [families.typed(each.name) if isinstance(each, Family) else str(each) for each in self.protocols]
 
+    @property
+    def default_runtime(self) -> Literal["sim", "ray"]:
+        """Where a sweep or a study runs unless that is given: live, but only the simulator can make a CPU faster."""
+        axes = [*self.axes.items(), *self.across.items()]
+        given = [(name, each) for name, axis in axes if name.endswith("cpu") for each in axis.choices_or_ends()]
+        given += [each for variant in self.variants for each in variant.settings.items()]
+        speeds = [self.options.cpu, *(dict(each.values).get("cpu") for each in self.options.machine)]
+        for name, value in given:
+            if name.rpartition(".")[2] == "cpu" and name in self._vocabulary.options:
+                speeds.append(self._vocabulary.label(name, value))
+        faster = any(each is not None and each > 1 for each in speeds)
+        return "sim" if faster and all(each.simulated for each in self._vocabulary.subjects.values()) else "ray"
+
     def words(self) -> list[str]:
         """The words of a command line that describe these trials, after the names of the protocols."""
         variants = [word for each in self.variants for word in (FLAG, each.text)]
@@ -88,6 +102,8 @@ class Spec(Generic[How]):
         named |= script._parameters - chosen._parameters  # those of the protocols that were left out
         if getattr(self.running, "runtime", None) == "ray" or getattr(self.running, "service", None):
             named.add("service")
+        if getattr(self.running, "runtime", None) == "ray":
+            named |= {name for name, each in TrialOptions.declared().items() if each.into.startswith("service.")}
         options = self.options.over(chosen._options_without(named))
         variants = (each if each in self.variants else chosen._stripped(each, named) for each in chosen.variants)
         merged = replace(
@@ -143,9 +159,10 @@ class Spec(Generic[How]):
         return axis if axis == FAULT or axis.startswith("env.") else self._parameter(axis)
 
     def _set_by(self, options: TrialOptions) -> list[str]:
-        """What these options set, named as by :meth:`_subject_of`. Each parameter and variable counts by itself."""
+        """What these options set, named as by :meth:`_subject_of`. Each value of a list counts by itself."""
         parameters = [self._parameter(name) for name, _ in options.param]
-        return [*options.without(("param", "env")).named(), *parameters, *map(_variable, options.env)]
+        others = options.without(("param", "env", "machine")).named()
+        return [*others, *parameters, *map(_variable, options.env), *axis_names(options.machine)]
 
     def _options_without(self, named: set[str]) -> TrialOptions:
         return replace(

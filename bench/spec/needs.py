@@ -16,9 +16,9 @@ from ..network.telling import usual_round_trip
 from ..runtime.conventions import is_users
 from ..subject import Subject, subject_of
 from ..trial import Trial
-from ..trial.durations import Duration, durations, round_trip_s
+from ..trial.durations import Duration, durations, step_s
 from ..trial.mutation import brought
-from ..trial.params import build_configs
+from ..trial.params import build_configs, server_configs
 from ..trial.timing import work_s
 from ..units import nanoseconds, seconds
 from ..workload.choosing import busiest_share
@@ -108,7 +108,8 @@ def needs_of(trial: Trial) -> Needs:
     # Which defaults count as work depends on the duration, so it is the same for every trial here.
     found = durations(msgspec.structs.replace(trial, duration=nanoseconds(1.0)), family, params)
     cell = _Cell(trial, subject, kind_of(trial.workload, family), server, client, found)
-    failover_s, trip_s = _failover_s(cell), round_trip_s(trial)
+    configs = server_configs(family, params, trial.nodes)
+    failover_s, trip_s = max(_failover_s(cell._replace(server=each)) for each in configs), step_s(trial)
     blocked_s = subject.system.blocked_s(server, cell.kind.name) if subject.system else 0.0
     return Needs(
         failover_s=failover_s + ELECTION_TRIPS * trip_s * bool(failover_s) + blocked_s,
@@ -180,7 +181,7 @@ def _from_parameters_s(cell: _Cell) -> float:
 def _cheap_rate(cell: _Cell, failover_s: float) -> float:
     """The rate at which neither the processors nor the backlog of a failover limit the trial."""
     nodes = cell.trial.nodes
-    return min(
+    return min([1.0, *cell.trial.speeds.values()]) * min(
         min(OWN_RATE, OWN_OPEN / max(failover_s, 1.0)) if cell.is_ours else modest_rate(failover_s),
         max(CHEAP_RATE, DELIVERIES / nodes),
         COPIED_BYTES / (cell.trial.workload.value_bytes * nodes),

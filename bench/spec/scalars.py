@@ -150,6 +150,20 @@ class Share(Number):
         return parse_share(text)
 
 
+class Speed(Number):
+    """A multiple of the usual speed, with or without an ``x``."""
+
+    metavar = "SPEED"
+    takes = "a multiple of the usual speed, such as 2x or 0.25x"
+
+    def _parsed(self, text: str, name: str) -> float:
+        return float(text.strip().removesuffix("x"))
+
+    def show(self, value: float) -> str:
+        """See :meth:`Type.show`."""
+        return f"{super().show(value)}x"
+
+
 class Size(Whole):
     """Bytes, with or without a unit."""
 

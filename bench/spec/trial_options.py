@@ -7,11 +7,13 @@ nothing else is needed. Otherwise the code in :mod:`.building` uses it, and :mod
 from __future__ import annotations
 
 from collections.abc import Iterable
-from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Literal
+from dataclasses import dataclass, replace
+from typing import TYPE_CHECKING, Any, Literal, Self
 
 from .. import limits
+from . import machines
 from .declaration import CONDITION, SETTING, Layer, option
+from .machines import TYPES, Given, MachineText
 from .scalars import Bandwidth, Choice, Flag, Megabytes, Number, Seconds, Share, Size, Text, Time, Whole
 from .structures import (
     GENERAL,
@@ -37,7 +39,7 @@ if TYPE_CHECKING:
     from ..workload.spec import Workload
 
 TRIAL, LOAD, NETWORK, FAULTS, OUTPUT = "Trial", "Load", "Network", "Faults", "Output"
-PROGRAM, CLUSTER = "Your own program", "Cluster"
+MACHINES, PROGRAM, CLUSTER = "Machines", "Your own program", "Cluster"
 RUNTIMES = Choice("runtime", ("sim", "ray"))
 
 
@@ -227,6 +229,41 @@ class TrialOptions(Layer):
         default="0", metavar="PPM", axis=CONDITION, into="clock_drift_ppm", only="sim", real=False,
     )
 
+    cpu: float | None = option(
+        MACHINES, TYPES["cpu"],
+        "Speed of each server's CPU: with 2x work takes half as long, and with 0.25x four times as long. Live trials "
+        "can only be slowed down, so above 1x sweeps and studies default to the simulator.",
+        default="1x", axis=CONDITION, into="cpu",
+    )
+    fsync: int | None = option(
+        MACHINES, TYPES["fsync"],
+        "Time that each server's disk takes to sync. Actors wait out what the real sync leaves of it, and a real "
+        "server waits this long before each real sync.",
+        default="250us in the simulator, else what the disk needs", axis=CONDITION, into="fsync",
+    )
+    machine: tuple[Given, ...] = option(
+        MACHINES, MachineText(),
+        'The cpu, fsync or bandwidth of one server, or of the servers of a region, as in "n1: cpu=0.5x fsync=2ms"; '
+        "repeatable. As axes, they are called n1.cpu, EU.fsync and so on.",
+        default="all are alike", repeated=True, adds=True,
+    )
+    message_time: int | None = option(
+        MACHINES, Time(typical_s=15e-6), "CPU time to handle or to send one message (sim).",
+        default="15us, or that of --service", axis=CONDITION, into="service.message", only="sim", real=False,
+    )
+    byte_ns: float | None = option(
+        MACHINES, Number(least=0), "Nanoseconds of CPU time per byte sent (sim).",
+        default="2", metavar="NS", axis=CONDITION, into="service.byte", only="sim", real=False,
+    )
+    wakeup_time: int | None = option(
+        MACHINES, Time(typical_s=30e-6), "CPU time with which a node begins each batch of messages (sim).",
+        default="30us, or that of --service", axis=CONDITION, into="service.wakeup", only="sim", real=False,
+    )
+    fsync_sigma: float | None = option(
+        MACHINES, Number(least=0), "Sigma of a lognormal time per sync, whose median is --fsync (sim).",
+        default="0", metavar="SIGMA", axis=CONDITION, into="service.fsync_sigma", only="sim", real=False,
+    )
+
     fault: tuple[str | AnyFault, ...] = option(
         FAULTS, Fault(),
         'A fault, such as "crash leader at 2s for 1s", or a change of --rate, such as "surge by 4x at 2s for 1s". Add '
@@ -346,6 +383,25 @@ class TrialOptions(Layer):
     def given(self) -> dict[str, Any]:
         """See :meth:`.declaration.Layer.given`. Invariants are checked anyway."""
         return {name: value for name, value in super().given().items() if (name, value) != ("invariants", True)}
+
+    def value_of(self, name: str) -> Any:
+        """The value of an option, or one of a machine such as ``n1.cpu``; None if that is not given."""
+        place, _, key = name.rpartition(".")
+        if not place:
+            return getattr(self, name)
+        return {own: value for each in self.machine if each.place == place for own, value in each.values}.get(key)
+
+    def with_value(self, name: str, value: Any) -> Self:
+        """These options with one more, which is named as for :meth:`value_of`."""
+        place, _, key = name.rpartition(".")
+        change = {"machine": (*self.machine, Given(place, ((key, value),)))} if place else {name: value}
+        return replace(self, **change)
+
+    def without(self, names: Iterable[str]) -> Self:
+        """See :meth:`.declaration.Layer.without`. A name may also be that of a machine's value."""
+        names = list(names)
+        kept = super().without(names)
+        return replace(kept, machine=machines.without(kept.machine, names)) if kept.machine else kept
 
     def values_for(self, part: str = "") -> dict[str, Any]:
         """The values that go unchanged into a trial, or into its ``workload`` or ``network``, by their fields there."""

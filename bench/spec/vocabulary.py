@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
+from dataclasses import replace
 from functools import cached_property
-from typing import Any
+from typing import Any, TypeVar
 
 from protocols.family import Family
 
@@ -23,16 +24,47 @@ from ..trial.params import (
     client_names,
     describe,
     is_single_number,
+    per_server,
     range_ratio,
     read_param,
     whole_ns,
 )
+from ..trial.places import split_place
 from ..units import listed, seconds
 from .axes import PROTOCOL, Axis
 from .building import programs
 from .declaration import Option
+from .machines import TYPES
 from .scalars import Time
 from .trial_options import TrialOptions, flag
+
+T = TypeVar("T")
+
+
+class WithPlaces(dict[str, T]):
+    """A dictionary that also has ``PLACE.NAME`` for any place, where ``placed`` returns a value for both parts.
+
+    Those names are not listed, because a trial's servers and regions are not known yet.
+    """
+
+    def __init__(self, listed: Mapping[str, T], placed: Callable[[str, str], T | None]) -> None:
+        super().__init__(listed)
+        self._placed = placed
+
+    def get(self, name: str, default: Any = None) -> Any:
+        """The listed value, or that of a name with a place, or else the default."""
+        if super().__contains__(name):
+            return self[name]
+        place, rest = split_place(name)
+        return (self._placed(place, rest) if place else None) or default
+
+    def __missing__(self, name: str) -> T:
+        if (found := self.get(name)) is None:
+            raise KeyError(name)
+        return found  # type: ignore[no-any-return]
+
+    def __contains__(self, name: object) -> bool:
+        return isinstance(name, str) and self.get(name) is not None
 
 
 class Vocabulary:
@@ -60,7 +92,7 @@ class Vocabulary:
         for protocol, family in self._families.items():
             for each in describe(family):
                 found.setdefault(each.name, {})[protocol] = each
-        return found
+        return WithPlaces(found, lambda place, name: found.get(name))
 
     @cached_property
     def aliases(self) -> dict[str, str]:
@@ -72,7 +104,15 @@ class Vocabulary:
         """Maps the name of each axis that is no parameter to its option. With ``_s``, an axis of times has seconds."""
         axes = {name: each for name, each in TrialOptions.declared().items() if each.axis}
         axes |= {f"{name}_s": each for name, each in axes.items() if each.type.unit == "s"}
-        return {LOAD + name if name in self.parameters else name: each for name, each in axes.items()}
+
+        def of_machine(place: str, name: str) -> Option | None:
+            if name not in axes or axes[name].name not in TYPES or name in self.parameters:
+                return None
+            own = f"{place}.{axes[name].name}"
+            return replace(axes[name], name=own, flag=own, into="")
+
+        named = {LOAD + name if name in self.parameters else name: each for name, each in axes.items()}
+        return WithPlaces(named, of_machine)
 
     def meaning(self, name: str) -> str:
         """The option or the parameter of that name, in words; empty if there is none."""
@@ -180,5 +220,8 @@ class Vocabulary:
             raise UsageError(f"{name} cannot be varied: give it as the option {given_as}")
         if len(name) == 1:  # the error says which parameter has this letter in the paper
             read_param(next(iter(self._families.values())), name, "")
+        if (place := split_place(name)[0]) and (rest := name.removeprefix(f"{place}.")):
+            own = [each for family in self._families.values() for each in per_server(family)]
+            raise unknown_name(f"property of {place}", rest, [*TYPES, *own])
         known = [*self.parameters, *(each for each in self.options if not each.endswith("_s")), FAULT]
         raise unknown_name(f"parameter or option of {', '.join(self.subjects)}", name, known)

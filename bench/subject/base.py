@@ -119,6 +119,7 @@ class Subject(ABC):
         configs = build_configs(family, timing_of(trial, family).params, trial.nodes)
         check_leader_region(trial, family)
         self._check_options(trial)
+        self.check_machines(trial)
         for fault in trial.faults:
             self._check_fault(fault, trial.runtime)
         if trial.nemesis is not None and "membership" in trial.nemesis.kinds and not family.reconfigures:
@@ -134,6 +135,9 @@ class Subject(ABC):
         """Raise :class:`UsageError` for an option of the trial that only another kind of subject takes."""
         if trial.link in ("packets", "proxy") and not self.real:
             raise UsageError(f"link {trial.link!r} is for real systems, and {self.name} is a protocol: use tcp or ray")
+
+    def check_machines(self, trial: Trial) -> None:  # noqa: B027
+        """Raise :class:`UsageError` if its servers cannot have the CPUs or the disks of the trial's machines."""
 
     def _check_fault(self, fault: AnyFault, runtime: str) -> None:
         family = self.family

@@ -41,6 +41,11 @@ class Program(Subject):
         super()._check_options(trial)
         refusals.check(trial)
 
+    def check_machines(self, trial: Trial) -> None:
+        """Refuse a time per sync."""
+        if trial.sync_times:
+            raise UsageError("fsync does not apply to a program, which uses the host's own disk: leave it out")
+
     def run(self, trial: Trial, prepared: Prepared, means: Means) -> Ran:
         """Run the trial on actors."""
         return run_on_actors(trial, self.demand(trial), means)

@@ -22,7 +22,7 @@ from ..systems.registry import description_of
 from ..systems.tour.planning import on_several_machines
 from ..trial import Trial
 from ..trial.demand import Demand
-from ..trial.params import build_configs
+from ..trial.params import build_configs, own_configs
 from ..trial.record import RunRecord
 from ..waiting import too_few_machines
 from ..workload.loads import kind_of
@@ -64,6 +64,18 @@ class RealSystem(Subject):
     def roles(self, trial: Trial) -> tuple[str, ...]:
         """Those of its layout."""
         return self.system.layout(self._settings(trial), trial.nodes).targets
+
+    def check_machines(self, trial: Trial) -> None:
+        """Only the syncs of servers that the trial starts can be delayed, and only they can be configured."""
+        if trial.speeds:
+            raise UsageError(
+                f"cpu does not apply to {self.name}, because the CPU of a real server cannot be slowed down: give a "
+                "server a slow disk instead, as in --machine 'n1: fsync=10ms'"
+            )
+        if trial.connect is not None and own_configs(self.family, trial.params, trial.nodes):
+            raise UsageError("a single server's parameter does not apply to a server that already runs: leave it out")
+        if trial.sync_times and trial.connect is not None:
+            raise UsageError("fsync does not apply to a server that already runs: leave it out")
 
     def binaries(self, trial: Trial) -> Sequence[str]:
         """The files of each build that the trial runs."""

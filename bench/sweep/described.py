@@ -102,7 +102,8 @@ def built_from(spec: Spec[Options]) -> tuple[dict[str, Any], Literal["sim", "ray
         UsageError: a name, a value or an option is invalid.
     """
     names = (*map(protocol_of, spec.protocols), *(each.protocol for each in spec.variants))
-    runtime = _runtime(spec.running, bool(spec.options.torture) and not any(subject_of(each).real for each in names))
+    tortured = bool(spec.options.torture) and not any(subject_of(each).real for each in names)
+    runtime = _runtime(spec.running, tortured or (spec.default_runtime == "sim" and not spec.running.live))
     # Where cells run in both, they are built for actors, which have no use for service times.
     for_all = replace(spec.options.without(() if runtime else ["service"]), runtime=runtime or "ray")
     experiment = Experiment(replace(spec, options=for_all), "sweep")
@@ -133,12 +134,12 @@ def built_from(spec: Spec[Options]) -> tuple[dict[str, Any], Literal["sim", "ray
     return fields, runtime
 
 
-def _runtime(options: Options, torture: bool) -> Literal["sim", "ray"] | None:
+def _runtime(options: Options, simulated: bool) -> Literal["sim", "ray"] | None:
     """Return ``ray`` by default, ``sim`` if the options ask for simulated trials, and None if they ask for both."""
     runtime = options.runtime
     if runtime is None and options.seeds == 0 and not options.live:
         raise UsageError("nothing to run with --seeds 0: give at least 1, or ask for live trials with --live")
-    if runtime is None and (options.live == 0 or torture):
+    if runtime is None and (options.live == 0 or simulated):
         runtime = "sim"
     if runtime is None and not (options.live and (options.seeds or options.precision)):
         runtime = "ray"
@@ -170,7 +171,9 @@ def _trial_function(experiment: Experiment, runtime: str | None, service: object
         built = trial_at(experiment, point)
         if runtime is not None or not subject_of(built.protocol).simulated:
             return built
-        times = service if isinstance(service, ServiceTimes) else built.service
+        times = built.service
+        if isinstance(service, ServiceTimes):
+            times = msgspec.structs.replace(service, **experiment.cell(point).values_for("service"))
         return msgspec.structs.replace(built, runtime="sim", service=times)
 
     def trial_for_seed(seed: int, **point: Any) -> Trial:
@@ -244,7 +247,7 @@ def _unequal_conditions(experiment: Experiment) -> list[str]:
                 given.setdefault(option.name, {})[label] = vocabulary.option_value(name, value)
     unequal = []
     for name, values in given.items():
-        common = getattr(experiment.options, name)
+        common = experiment.options.value_of(name)
         if _matters(experiment, name, {values.get(label, common) for label in experiment.protocols}):
             unequal.append(name)
     return unequal
@@ -257,7 +260,7 @@ def _matters(experiment: Experiment, option: str, values: set[Any]) -> bool:
     first = (experiment.subjects[0].name,)
     common = experiment.options.without(("param", FAULT, option))
     others = common.without(with_rivals([option]))
-    layers = (common if value is None else replace(others, **{option: value}) for value in values)
+    layers = (common if value is None else others.with_value(option, value) for value in values)
     try:
         one, *rest = (trial_at(Experiment.single(first, each, "sweep"), {}) for each in layers)
     except UsageError:  # it makes sense only together with an axis or another setting

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import shlex
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from itertools import count
 from pathlib import Path
@@ -52,12 +52,13 @@ def _checked(trial: Trial) -> SystemRun:
 
 def commands(trial: Trial) -> list[str]:
     """Each member's command line, for people. The folder and the ports of a real trial may differ."""
-    if (links := _checked(trial).between).obstacle:
+    run = _checked(trial)
+    if (links := run.between).obstacle:
         raise UsageError(links.obstacle)
     system, settings = _configured(trial)
     if (program := _short(system, settings, trial)) is not None:
-        return list(_launches(program, trial.nodes, links))
-    cluster = system.cluster(system, settings, trial.nodes, Surroundings())
+        return list(_launches(program, trial.nodes, links, run.own_settings))
+    cluster = system.cluster(system, settings, trial.nodes, Surroundings(own_settings=run.own_settings))
     try:
         found = asyncio.run(cluster.rehearse())
     except Exception as error:  # a role may need what an earlier one has set up
@@ -76,7 +77,7 @@ def _short(system: Declared[Any, Any], settings: Any, trial: Trial) -> OwnProgra
     return program if isinstance(program, OwnProgram) else None
 
 
-def _launches(program: OwnProgram, nodes: int, links: Between) -> Iterator[str]:
+def _launches(program: OwnProgram, nodes: int, links: Between, own_settings: Mapping[str, Any]) -> Iterator[str]:
     ports, proxies = count(FIRST_PORT), count(FIRST_PORT + 1000)
     places = {
         f"n{number}": Site(
@@ -88,7 +89,7 @@ def _launches(program: OwnProgram, nodes: int, links: Between) -> Iterator[str]:
         )
         for number in range(1, nodes + 1)
     }
-    for name, member in program.members(places).items():
+    for name, member in program.members(places, own_settings).items():
         first, again = program.launch(member), program.launch(replace(member, restarted=True))
         yield from _shown(name, first)
         if again != first:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
 from protocols.family import Family, Reads
@@ -18,11 +18,13 @@ from ..network.placement import regions_of
 from ..workload.loads import kind_of
 from ..workload.loads import promised as models_of
 from . import Trial
-from .params import build_configs
+from .params import build_configs, server_configs
 from .programs import server_names
 from .record import RunRecord
 from .timing import timing_of
 
+IMPLYING = ("cas-register", "sequential", "read-consistency")
+"""Models of registers, each of which implies those after it."""
 GENERAL = {
     "stale_reads": "reads are not promised to return the latest write",
     "partial_reads": "transactions are not promised to be isolated",
@@ -82,8 +84,28 @@ def _in_run(trial: Trial, family: Family, happened: Happened | None) -> Promise 
 def _models(trial: Trial, family: Family) -> tuple[str, ...]:
     kind = kind_of(trial.workload, family).name
     depends = any(map(callable, (family.model, *family.kinds.values())))
-    server, client = _configs(trial, family) if depends else (None, None)
-    return family.models(server, client, trial.nodes, kind)
+    if not depends:
+        return family.models(None, None, trial.nodes, kind)
+    server, client = _configs(trial, family)
+    if not any("." in name for name in trial.params):
+        return family.models(server, client, trial.nodes, kind)
+    servers = server_configs(family, timing_of(trial, family).params, trial.nodes)
+    return _weakest([family.models(each, client, trial.nodes, kind) for each in servers])
+
+
+def _weakest(promises: Sequence[tuple[str, ...]]) -> tuple[str, ...]:
+    """The models that each of the servers promises, or that follow from what it promises.
+
+    >>> _weakest([("cas-register", "a"), ("sequential", "a", "b")])
+    ('a', 'sequential')
+    """
+
+    def keeps(own: tuple[str, ...], model: str) -> bool:
+        stronger = IMPLYING[: IMPLYING.index(model)] if model in IMPLYING else ()
+        return not {model, *stronger}.isdisjoint(own)
+
+    named = dict.fromkeys(model for own in promises for model in own)
+    return tuple(model for model in named if all(keeps(own, model) for own in promises))
 
 
 def _weakened(trial: Trial, family: Family) -> dict[str, str]:

@@ -22,7 +22,7 @@ from protocols.family import Family
 from ..network.telling import usual_round_trip
 from . import Trial
 from .mutation import brought
-from .params import CLIENT, build_configs, largest
+from .params import CLIENT, build_configs, largest, own_configs
 from .spec import LIVENESS
 
 Meaning = Literal["operation", "answer", "retries", "session", "work", "expiry", "interval"]
@@ -56,7 +56,7 @@ class Duration(NamedTuple):
     """A parameter in seconds.
 
     Attributes:
-        seconds: its value; of a range, the upper end.
+        seconds: its value; of a range, the upper end. It is that of the slowest server.
         given: whether the trial sets it.
         counted: whether allowances follow from it: it is above its default, or is work or a long default that
             the load outlasts.
@@ -98,6 +98,8 @@ def durations(trial: Trial, family: Family, params: Mapping[str, Any]) -> list[D
     found: dict[str, Duration] = {}
     of_mutant = brought(trial.protocol, trial.mutant, trial.params)
     configs = build_configs(family, params, trial.nodes)
+    own = [_values(each) for each in own_configs(family, params, trial.nodes).values()]
+    slowest = min([1.0, *trial.speeds.values()])
     covering = {name for config in configs for name in getattr(config, "covers_work", ())}
     for config in configs:
         struct, values = type(config), _values(config)
@@ -107,11 +109,12 @@ def durations(trial: Trial, family: Family, params: Mapping[str, Any]) -> list[D
             if name in found and CLIENT + name not in params:
                 continue
             value, meaning = values[name], meaning_of(name)
-            seconds = largest(value)
+            server, covers = struct is family.server_config, name in covering
+            seconds = largest(value, *(each[name] for each in own if server))
+            seconds /= slowest if server and meaning == "work" else 1
             long = USUAL_S.get(meaning, LONG_DEFAULT_S) < seconds < trial.duration / 1e9
             # A mutant's own parameters are chosen so that its mistake shows within the usual time.
             counted = name not in of_mutant and (seconds > largest(default) or long)
-            server, covers = struct is family.server_config, name in covering
             found[name] = Duration(name, value, seconds, meaning, bool(params.get(name)), counted, server, covers)
     return list(found.values())
 
@@ -126,3 +129,8 @@ def round_trip_s(trial: Trial) -> float:
     The injected latency comes on top of the real round trip between the hosts.
     """
     return (usual_round_trip(trial.network) + trial.host_round_trip) / 1e9
+
+
+def step_s(trial: Trial) -> float:
+    """Seconds of a round trip that ends on the slowest disk, if a time per sync was given."""
+    return round_trip_s(trial) + max(trial.sync_times.values(), default=0) / 1e9

@@ -7,8 +7,15 @@ from typing import Any
 
 import msgspec
 
+from ..errors import UsageError
 from ..network.placement import regions_of
 from ..network.spec import Network
+from .places import place_named
+
+SLOWEST, FASTEST = 0.01, 100.0
+"""The range of a CPU's speed."""
+LONGEST_SYNC = 1_000_000_000
+"""ns. A disk that needs more is broken, which the fault ``slow-disk`` describes."""
 
 
 class Machine(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True, omit_defaults=True):
@@ -46,3 +53,31 @@ def values_of(machine: Machine) -> dict[str, Any]:
     """The fields that a machine sets, without its name."""
     fields = msgspec.structs.asdict(machine)
     return {name: value for name, value in fields.items() if name != "of" and value is not None}
+
+
+def check_machines(machines: Sequence[Machine], network: Network, nodes: int, common: Machine, runtime: str) -> None:
+    """Raise :class:`UsageError` for a machine that nobody has, or whose values the runtime cannot give it."""
+    regions = regions_of(network, nodes)
+    for machine in machines:
+        if place_named(machine.of, nodes, regions, "--machine") != machine.of:
+            raise UsageError(f"--machine: write the region {machine.of!r} as the network does")
+        if sum(each.of == machine.of for each in machines) > 1:
+            raise UsageError(f"the machine of {machine.of} is given twice: leave one out")
+    for machine in (common, *machines):
+        prefix = f"{machine.of}." if machine.of else "--"
+        if machine.cpu is not None and not SLOWEST <= machine.cpu <= FASTEST:
+            raise UsageError(f"{prefix}cpu {machine.cpu:g}x is out of range: {SLOWEST:g}x to {FASTEST:g}x")
+        if machine.cpu is not None and machine.cpu > 1 and runtime != "sim":
+            raise UsageError(
+                f"{prefix}cpu {machine.cpu:g}x cannot run live, because a real CPU can only be slowed down: give the "
+                "fastest machine 1x and the others less, or use --runtime sim"
+            )
+        if machine.fsync is not None and not 0 <= machine.fsync <= LONGEST_SYNC:
+            raise UsageError(
+                f"{prefix}fsync {machine.fsync / 1e9:g} s is out of range: 0 to {LONGEST_SYNC / 1e9:g} s "
+                "(a number without a unit is seconds)"
+            )
+        if machine.bandwidth is not None and machine.bandwidth < 0:
+            raise UsageError(
+                f"{prefix}bandwidth {machine.bandwidth:g} is negative: bytes per second, or 0 for no limit"
+            )

@@ -2,7 +2,7 @@
 
 The parameters are the fields of the family's two Structs; types, defaults and documentation are read from there. A
 name that both have goes to both. An alias (:attr:`protocols.family.Family.aliases`) is stored under its field's name.
-``client.NAME`` sets a timer that both have for the clients alone.
+``client.NAME`` sets a timer that both have for the clients alone, and ``n1.NAME`` a parameter of one server.
 """
 
 from __future__ import annotations
@@ -18,12 +18,13 @@ from typing import Any, Literal, NamedTuple
 import msgspec
 
 from protocols.family import Family
-from protocols.parameters import PER_TRIAL
+from protocols.parameters import BY_SERVER, PER_TRIAL
 
 from .. import limits
 from ..errors import Refused, UsageError, unknown_name
-from ..units import check_seconds, parse_size
+from ..units import check_seconds, listed, parse_size
 from .param_values import Unreadable, choices_of, expected, format_value, typed
+from .places import place_named, split_place
 
 CLIENT = "client."
 RATIO = 2.0
@@ -61,6 +62,8 @@ def _fields_of(*structs: type[msgspec.Struct]) -> dict[str, _Field]:
     for struct in structs:
         hints = typing.get_type_hints(struct)
         for field in msgspec.structs.fields(struct):
+            if field.name.endswith(BY_SERVER):
+                continue
             known = found.get(field.name)
             if known is not None:
                 if struct not in known.structs:
@@ -83,10 +86,25 @@ def _field(family: Family, name: str) -> _Field:
         return fields[name]
     if name in client_names(family):
         return _fields_of(family.client_config)[name.removeprefix(CLIENT)]._replace(name=name)
+    if (placed := split_place(name))[0]:
+        return _of_one_server(family, *placed)
     for field in fields.values():  # papers have letters for some, which their descriptions begin with
         if _attribute_docs(field.structs[0]).get(field.name, "").startswith(f"{name.upper()}, "):
             raise UsageError(f"unknown parameter of {family.name} {name!r}: {name.upper()} is called {field.name} here")
     raise unknown_name(f"parameter of {family.name}", name, fields)
+
+
+def per_server(family: Family) -> list[str]:
+    """The parameters that may differ between servers. A family that replaces its configuration may lack some."""
+    return [name for name in family.per_server if name in family.server_config.__struct_fields__]
+
+
+def _of_one_server(family: Family, place: str, name: str) -> _Field:
+    field, allowed = _field(family, name), per_server(family)
+    if field.name not in allowed:
+        others = f"only {listed(allowed)} may" if allowed else "it declares none that may"
+        raise UsageError(f"{place}.{name} is invalid: {name} cannot differ between servers of {family.name}; {others}")
+    return field._replace(name=f"{place}.{field.name}")
 
 
 # --- from text and values of Python ---------------------------------------------------------------------------------
@@ -100,7 +118,7 @@ def _in_bytes(field: _Field) -> bool:
     """Whether a parameter is a number of bytes, as its name or the first sentence of its description says."""
     if str in (field.annotation, *typing.get_args(field.annotation)):
         return False
-    sentence = _attribute_docs(field.structs[0]).get(field.name, "").partition(". ")[0]
+    sentence = _attribute_docs(field.structs[0]).get(split_place(field.name)[1], "").partition(". ")[0]
     return "bytes" in re.split(r"[^a-z]+", f"{field.name} {sentence}".lower())
 
 
@@ -226,7 +244,7 @@ def largest(*values: Any) -> float:
 
 
 def build_configs(family: Family, params: Mapping[str, Any], nodes: int) -> tuple[Any, Any]:
-    """The server's and the client's configuration.
+    """The server's and the client's configuration. Servers with values of their own are in :func:`own_configs`.
 
     Args:
         family: the protocol.
@@ -243,23 +261,74 @@ def build_configs(family: Family, params: Mapping[str, Any], nodes: int) -> tupl
     for name, value in params.items():
         field = _field(family, name)
         _check_type(field, value)
-    configs = []
-    of_clients = {name.removeprefix(CLIENT): value for name, value in params.items() if name.startswith(CLIENT)}
-    for struct, given in ((family.server_config, params), (family.client_config, params | of_clients)):
-        names = struct.__struct_fields__
-        chosen = {name: value for name, value in given.items() if name in names}
+    shared, own = _by_server(family, params, nodes)
+    configs = _configs(family, shared, nodes)
+    _own_configs(family, shared, own, nodes)
+    return configs
+
+
+def own_configs(family: Family, params: Mapping[str, Any], nodes: int) -> dict[str, Any]:
+    """The configuration of each server that has a parameter of its own; see :func:`build_configs`."""
+    if not any("." in name for name in params):
+        return {}
+    return _own_configs(family, *_by_server(family, own_names(family, params), nodes), nodes)
+
+
+def server_configs(family: Family, params: Mapping[str, Any], nodes: int) -> list[Any]:
+    """The configurations that at least one server has. A promise or an allowance must hold for each of them."""
+    own = own_configs(family, params, nodes)
+    return [*own.values()] if len(own) == nodes else [build_configs(family, params, nodes)[0], *own.values()]
+
+
+def _by_server(
+    family: Family, params: Mapping[str, Any], nodes: int
+) -> tuple[Mapping[str, Any], dict[str, dict[str, Any]]]:
+    """The values for all nodes, with those of the fields ``NAME_by_server``, and the own values of each server."""
+    own: dict[str, dict[str, Any]] = {}
+    for given, value in params.items():
+        server, name = split_place(given)
+        if server:
+            own.setdefault(place_named(server, nodes, (), f"parameter {given}"), {})[name] = value
+    lists = {}
+    for name in {name for values in own.values() for name in values}:
+        common = params.get(name, _field(family, name).default)
+        servers = (f"n{number}" for number in range(1, nodes + 1))
+        lists[name + BY_SERVER] = tuple((each, own.get(each, {}).get(name, common)) for each in servers)
+    return {**params, **lists}, own
+
+
+def _own_configs(
+    family: Family, shared: Mapping[str, Any], own: Mapping[str, Mapping[str, Any]], nodes: int
+) -> dict[str, Any]:
+    configs = {}
+    for server, values in own.items():
         try:
-            config: Any = msgspec.convert(chosen, struct)
-            config.validate(nodes)
-        except msgspec.ValidationError as error:
-            raise UsageError(f"parameters of {family.name}: {error}") from None
-        except ValueError as error:
-            together = len(chosen) > 1 and all(_accepts(struct, {name: chosen[name]}, nodes) for name in chosen)
-            raise Refused(f"parameter {error}", together) from None
-        configs.append(config)
+            configs[server] = _config(family, family.server_config, {**shared, **values}, nodes)
+        except Refused as error:
+            raise Refused(f"{server}: {error}", error.together) from None
+    return configs
+
+
+def _configs(family: Family, params: Mapping[str, Any], nodes: int) -> tuple[Any, Any]:
+    of_clients = {name.removeprefix(CLIENT): value for name, value in params.items() if name.startswith(CLIENT)}
+    server = _config(family, family.server_config, params, nodes)
+    client = _config(family, family.client_config, {**params, **of_clients}, nodes)
     if family.check_size is not None:
-        family.check_size(configs[0], nodes)
-    return configs[0], configs[1]
+        family.check_size(server, nodes)
+    return server, client
+
+
+def _config(family: Family, struct: Any, given: Mapping[str, Any], nodes: int) -> Any:
+    chosen = {name: value for name, value in given.items() if name in struct.__struct_fields__}
+    try:
+        config = msgspec.convert(chosen, struct)
+        config.validate(nodes)
+    except msgspec.ValidationError as error:
+        raise UsageError(f"parameters of {family.name}: {error}") from None
+    except ValueError as error:
+        together = len(chosen) > 1 and all(_accepts(struct, {name: chosen[name]}, nodes) for name in chosen)
+        raise Refused(f"parameter {error}", together) from None
+    return config
 
 
 def _accepts(struct: Any, params: Mapping[str, Any], nodes: int) -> bool:

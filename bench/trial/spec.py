@@ -17,7 +17,7 @@ from ..workload.spec import Workload
 from .derived import CLOSED_LOOP, Derived
 from .existing import Existing
 from .harness import Link
-from .machines import Machine, of_servers
+from .machines import Machine, check_machines, of_servers
 
 LIVENESS = 10_000_000_000
 """The default of :attr:`Trial.liveness`, in ns."""
@@ -177,7 +177,23 @@ class Trial(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=Tru
 
     def server_machines(self) -> dict[str, Machine]:
         """The machine of each server. Its ``bandwidth`` is None unless ``machines`` gives it one of its own."""
-        return of_servers(self.machines, self.network, self.nodes, Machine(of="", cpu=self.cpu, fsync=self.fsync))
+        return of_servers(self.machines, self.network, self.nodes, self._common_machine)
+
+    @property
+    def _common_machine(self) -> Machine:
+        return Machine(of="", cpu=self.cpu, fsync=self.fsync)
+
+    @property
+    def speeds(self) -> dict[str, float]:
+        """The speed of each server's CPU, where it is not 1."""
+        machines = self.server_machines() if self.machines or self.cpu != 1 else {}
+        return {name: each.cpu for name, each in machines.items() if each.cpu is not None and each.cpu != 1}
+
+    @property
+    def sync_times(self) -> dict[str, int]:
+        """The ns per sync of each server for which that was given."""
+        machines = self.server_machines() if self.machines or self.fsync is not None else {}
+        return {name: each.fsync for name, each in machines.items() if each.fsync is not None}
 
     @property
     def record_bytes(self) -> int:
@@ -233,6 +249,7 @@ class Trial(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=Tru
         if self.machine_per_server and self.actor_nodes > 1:
             raise UsageError(f"--machine-per-server contradicts --actor-nodes {self.actor_nodes}: leave one out")
         self.network.validate()
+        check_machines(self.machines, self.network, self.nodes, self._common_machine, self.runtime)
         self.workload.validate()
         check_load_changes(self.faults, self.workload.rate, script=bool(self.workload.script))
         if not 0 <= self.generators <= self.workload.clients:

@@ -18,9 +18,10 @@ from protocols.family import Family
 
 from ..errors import UsageError
 from ..faults.load import Rates, load_changes
+from ..faults.spec import SlowNode
 from ..units import nanoseconds
 from . import Trial
-from .durations import Duration, durations, round_trip_s
+from .durations import Duration, durations, step_s
 from .homes import derived_homes
 from .mutation import brought
 from .params import build_configs, drawn_seeds, largest, own_names
@@ -74,7 +75,7 @@ def timing_of(trial: Trial, family: Family) -> Timing:
     """
     params = {**brought(trial.protocol, trial.mutant, trial.params), **own_names(family, trial.params)}
     params |= drawn_seeds(family, params, trial.seed)
-    found, trip_s = durations(trial, family, params), round_trip_s(trial)
+    found, trip_s = durations(trial, family, params), step_s(trial)
     params |= derived_homes(trial, family, params)
     timeouts: dict[str, Any] = {}
     for each, seconds in too_short(trial, found, trip_s):
@@ -126,8 +127,11 @@ def too_short(trial: Trial, found: Sequence[Duration], trip_s: float) -> Iterato
             enough_s = WAITS * least_s
         elif each.meaning == "interval" and each.covers_work:
             # Each retry is new work, so retries that come sooner than the answer make the queue grow for ever.
-            least_s = work_s(found)
-            enough_s = MARGIN * _queue_s(trial, found, trip_s)
+            factor = max((fault.factor for fault in trial.faults if isinstance(fault, SlowNode)), default=1.0)
+            queue_s = factor * _queue_s(trial, found, trip_s)
+            # All clients end up waiting at a server that is slower than the others.
+            least_s = queue_s if work_s(found) and (factor > 1 or trial.speeds) else work_s(found)
+            enough_s = MARGIN * queue_s
         else:
             continue
         if 0 < each.seconds <= SLACK * least_s:

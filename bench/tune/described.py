@@ -103,7 +103,8 @@ def _built(shell: Study, spec: Spec[TuneOptions], sampler: Sampler | None) -> St
         raise UsageError("--torture draws the parameters at random, so they cannot be tuned: use --nemesis for faults")
     asked = spec.running
     before = StudyResult.begun_in(asked.out)
-    runtime: Literal["sim", "ray"] = "sim" if (asked.runtime or (before and before.runtime)) == "sim" else "ray"
+    wanted = asked.runtime or (before and before.runtime) or spec.default_runtime
+    runtime: Literal["sim", "ray"] = "sim" if wanted == "sim" else "ray"
     sampler = asked.sampler or (before.sampler if before is not None else None) or sampler
     if before is not None and spec.options.duration is None:
         spec = replace(spec, options=spec.options.over(_duration_of(before)))

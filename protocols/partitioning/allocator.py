@@ -104,22 +104,30 @@ def _from_the_fullest(owners: Owners, count: int) -> list[int]:
         ranges.setdefault(owners[end], []).append((width(start, end), start, end))
     loads = {node: sum(size for size, _, _ in own) for node, own in ranges.items()}
     givers: list[int] = []
-    total = 0.0
-    for node in sorted(loads, key=lambda each: -loads[each])[:count]:
-        if loads[node] <= (total + loads[node]) / (len(givers) + 2):
+    weights = {node: len(own) / count for node, own in ranges.items()}  # the load due to it, against the new node's
+    total, weight = 0.0, 1.0
+    for node in sorted(loads, key=lambda each: -loads[each] / weights[each])[:count]:
+        if loads[node] / weights[node] <= (total + loads[node]) / (weight + weights[node]):
             break
         givers.append(node)
         total += loads[node]
-    mean = total / (len(givers) + 1)
+        weight += weights[node]
+    mean = total / weight
+    offered = sum(len(ranges[node]) for node in givers)
+    quotas = [count * len(ranges[node]) // offered for node in givers]
     # The givers are left with loads that differ, so that the next node finds some of them above the mean.
     spread = mean * min(1.0, (count + 1) / (len(loads) + 1)) * 2 / (2 * count + 1)
     chosen = []
     for rank, node in enumerate(givers):
-        tokens = count // len(givers) + (rank < count % len(givers))
+        tokens = quotas[rank] + (rank < count - sum(quotas))
+        if not tokens:
+            continue
         widest = sorted(ranges[node], reverse=True)[:tokens]
-        excess = loads[node] - (mean + spread / 2 - rank * spread / len(givers))
+        excess = loads[node] - weights[node] * (mean + spread / 2 - rank * spread / len(givers))
         share = min(MOST_TAKEN, max(1 - MOST_TAKEN, excess / sum(size for size, _, _ in widest)))
         chosen += [_split(start, end, share) for _, start, end in widest]
+    if len(chosen) < count:  # the givers have fewer ranges than the new node has tokens
+        chosen += _splits({**owners, **dict.fromkeys(chosen, -1)}, count - len(chosen), 0)
     return chosen
 
 

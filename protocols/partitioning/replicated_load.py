@@ -5,6 +5,7 @@ The replicas of a key are the next tokens of different *groups*: of racks, or of
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 
 from .ring import SPACE
@@ -32,7 +33,7 @@ class Token:
 
 
 class ReplicatedLoad:
-    """A ring that the last node of ``groups`` joins with ``count`` tokens. Every other node has as many.
+    """A ring that the last node of ``groups`` joins with ``count`` tokens. A node's due load follows its tokens.
 
     Attributes:
         tokens: those from before the join, ascending. Each stands for the range that it ends.
@@ -42,6 +43,7 @@ class ReplicatedLoad:
 
     def __init__(self, owners: Mapping[int, int], groups: Sequence[int], replicas: int, count: int) -> None:
         self.replicas, self.count, self.placed = replicas, count, 0
+        self.counts = Counter(owners.values())
         self.node, self.group = len(groups) - 1, groups[-1]
         self.ideal = replicas / (len(owners) + count)
         self.loads = [0.0] * self.node + [count * self.ideal]
@@ -105,7 +107,7 @@ class ReplicatedLoad:
             if token.node == self.node:
                 gained += step
             else:
-                errors += step * (step + 2 * (self.loads[token.node] - self.count * ideal))
+                errors += step * (step + 2 * (self.loads[token.node] - self.counts[token.node] * ideal))
         own = gained * (gained + 2 * (self.loads[self.node] - self.count * ideal))
         return errors + own * (self.placed + 1) / self.count
 

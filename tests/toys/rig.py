@@ -166,6 +166,10 @@ class Rig:
     def wall_of(self, node: str) -> int:
         return self.wall + self.now
 
+    def speed_of(self, node: str) -> float:
+        """See :class:`bench.runtime.world.World`."""
+        return 1.0
+
     def interval_of(self, node: str) -> tuple[int, int]:
         return self.wall_of(node) - 10, self.wall_of(node) + 10
 

@@ -211,6 +211,10 @@ class Machine:
         self.read_clock = True
         return EPOCH + self.clock + self.offset
 
+    def speed_of(self, node: str) -> float:
+        """See :class:`bench.runtime.world.World`."""
+        return 1.0
+
     def interval_of(self, node: str) -> tuple[int, int]:
         """See :class:`bench.runtime.world.World`."""
         wall, slack = self.wall_of(node), abs(self.offset)

@@ -23,6 +23,7 @@ from ...faults.values import format_links
 from ...network.latency import Constant, mean_of
 from ...network.spec import Network
 from ...trial import ServiceTimes, Trial
+from ...trial.places import split_place
 from ...units import plural
 from ...workload.preload import without_preload
 from ...workload.spec import Call
@@ -266,7 +267,17 @@ def _shifted_names(letter: str, gone: int, last: int) -> dict[str, str]:
 def _without_server(trial: Trial, number: int) -> Trial:
     names = _shifted_names("n", number, trial.nodes)
     faults = tuple(renamed for fault in trial.faults if (renamed := _renamed(fault, names)) is not None)
-    return msgspec.structs.replace(trial, nodes=trial.nodes - 1, faults=faults)
+    gone = f"n{number}"
+    machines = tuple(
+        msgspec.structs.replace(each, of=names.get(each.of) or each.of) for each in trial.machines if each.of != gone
+    )
+    params = {
+        f"{names.get(server) or server}.{name}" if server else name: value
+        for given, value in trial.params.items()
+        for server, name in [split_place(given)]
+        if server != gone
+    }
+    return msgspec.structs.replace(trial, nodes=trial.nodes - 1, faults=faults, machines=machines, params=params)
 
 
 def _without_client(trial: Trial, client: int) -> Trial:
@@ -308,6 +319,7 @@ def _plain_network(trial: Trial) -> Iterator[Trial]:
 
 def _plain_machines(trial: Trial) -> Iterator[Trial]:
     yield msgspec.structs.replace(trial, clock_offset=0, clock_drift_ppm=0.0)
+    yield msgspec.structs.replace(trial, cpu=1.0, fsync=None, machines=())
     yield msgspec.structs.replace(trial, service=ServiceTimes())
     yield msgspec.structs.replace(trial, service=msgspec.structs.replace(trial.service, fsync_sigma=0.0))
 

@@ -18,6 +18,7 @@ from ...run import prepare
 from ...trial import Result, Trial
 from ...trial.claims import promised
 from ...trial.happened import happened_in
+from ...trial.params import own_configs
 from ...trial.record import RunRecord, moment
 from ..scenario import of_schedule, of_trial, write_script
 from .explicit import explicit
@@ -131,7 +132,8 @@ def shrink(
         return False
     failure = Failure(trial, verdict, moment(verdict, record), record)
     found.before, found.failure = str(size_of(failure)), failure
-    if check != "liveness":
+    # Untimed steps give all servers one configuration.
+    if check != "liveness" and not own_configs(family, trial.params, trial.nodes):
         cluster, seen = play(trial, steps, check)
         if seen is not None:
             schedule = Schedule(bare(trial), tuple(cluster.done), seen)

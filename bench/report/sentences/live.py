@@ -319,5 +319,8 @@ def service_text(result: SweepResult) -> str:
     source = "default" if same else "not the default"
     if calibration is not None:
         source = f"calibrated from the floor of this machine, measured {calibration.measured}"
+    specs = [row.result.spec for row in result.rows if row.result.runtime == "sim"]
+    if len(set(simulated)) > 1 or any(each.speeds or each.sync_times for each in specs):
+        source += ", except where an option, an axis or a machine gives others"
     work, wakeup, sync = (length_text(ns / 1e9) for ns in (times.message, times.wakeup, times.fsync))
     return f"{source}: {work} of CPU per message, {wakeup} to wake up, {sync} per sync"

@@ -54,6 +54,8 @@ class NodeTrouble(msgspec.Struct, frozen=True):
     Attributes:
         paused: it handles nothing (used where nodes share a process; a node with its own process gets SIGSTOP).
         slow: factor on its CPU time (likewise).
+        speed: of its CPU, whether its host or a signal slows it down.
+        fsync: ns that each sync takes at least, on its machine.
         slow_disk: ns that each sync takes longer.
         disk_full: writes fail.
         lie: name of the lie that it tells, one of its protocol's; empty for none.
@@ -67,6 +69,8 @@ class NodeTrouble(msgspec.Struct, frozen=True):
     lie: str = ""
     clock_offset: int = 0
     clock_rate: float = 1.0
+    speed: float = 1.0
+    fsync: int = 0
 
 
 class Conditions(msgspec.Struct, frozen=True):

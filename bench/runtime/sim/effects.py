@@ -127,8 +127,8 @@ class Effects(Lives):
         engine = machine.engine
         assert engine is not None
         machine.syncing = True
-        takes, sigma = self.service.fsync, self.service.fsync_sigma
-        if sigma:
+        takes = self.service.fsync if machine.fsync is None else machine.fsync
+        if sigma := self.service.fsync_sigma:
             takes = trunc(takes * exp(machine.rng.get().gauss(0.0, sigma)))
         done = leave + takes + machine.slow_disk
         machine.disk_busy += done - leave

@@ -103,12 +103,12 @@ class Injector(Deposing, ClockFaults):
         machines = self._machines(fault.target)
         for machine in machines:
             machine.slowed.append(fault.factor)
-            machine.slow = max(machine.slowed)
+            machine.update_slow()
 
         def undo() -> None:
             for machine in machines:
                 machine.slowed.remove(fault.factor)
-                machine.slow = max(machine.slowed, default=1.0)
+                machine.update_slow()
 
         self._record(fault, machines, fault.length, undo)
 

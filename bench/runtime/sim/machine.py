@@ -32,6 +32,7 @@ class Machine:
     scheduled: whether a WORK event for it is in the heap.
     sent: messages over links that it shares with others.
     lie: rewrites what leaves, while a fault makes this node a liar.
+    speed, fsync: of its CPU, and ns per sync if that is not the world's. Faults come on top of both.
     slow: factor on CPU time. stall: ns to stand still after the next batch, before its effects leave.
     stalled_until: when its last stall ends.
     shown: for audits: the latest held effects that they have seen.
@@ -48,6 +49,7 @@ class Machine:
         "disk_busy",
         "down_for_good",
         "engine",
+        "fsync",
         "inbox",
         "incarnation",
         "index",
@@ -66,6 +68,7 @@ class Machine:
         "slow",
         "slow_disk",
         "slowed",
+        "speed",
         "stall",
         "stalled_until",
         "summary",
@@ -91,7 +94,8 @@ class Machine:
         self.scheduled = False
         self.paused = 0
         self.lie: Callable[[str, Any], list[tuple[str, str, Any]]] | None = None
-        self.slow = 1.0
+        self.speed = self.slow = 1.0
+        self.fsync: int | None = None
         self.slowed: list[float] = []
         self.slow_disk = 0
         self.stall = self.stalled_until = 0
@@ -106,6 +110,10 @@ class Machine:
         self.shown: object = None
         self.summary: Callable[[Node], Any] | None = None
         self.seen: object = None
+
+    def update_slow(self) -> None:
+        """Set ``slow`` from the CPU's speed and the slowest of the faults in force."""
+        self.slow = max(self.slowed, default=1.0) / self.speed
 
 
 class _LazyRandom:

@@ -29,6 +29,7 @@ from ...metrics.overload import overloaded
 from ...trial import Trial
 from ...trial.in_flight import in_flight
 from ...trial.leader_region import place_leader
+from ...trial.params import own_configs
 from ...trial.record import QUIET, RunRecord
 from ...trial.repairs import repair_time
 from ...trial.timing import timing_of
@@ -95,12 +96,14 @@ class Simulation:
         def make(node: type[Node], config: Any) -> Callable[[], Node]:
             return lambda: node(config)
 
-        for number in range(trial.nodes):
-            self.world.add(f"n{number + 1}", make(server_of(family), server_config), server=True)
+        self._own_configs = own_configs(family, self.timing.params, trial.nodes)
+        for name in (f"n{number + 1}" for number in range(trial.nodes)):
+            self.world.add(name, make(server_of(family), self._own_configs.get(name, server_config)), server=True)
         for number in range(trial.workload.clients):
             self.world.add(f"c{number + 1}", make(family.client, client_config), server=False)
         if family.resource is not None:
             self.world.add_resource(make(family.resource, server_config))
+        self._equip_servers()
         self.world.expect(trial.workload.value_bytes, trial.nodes)
         for machine in self.world.machines.values():
             machine.clock.offset, machine.clock.rate = next(clocks)
@@ -124,6 +127,15 @@ class Simulation:
         self.figures: dict[str, float] = {}
         self.final_reads = self.final_messages = 0  # see RunRecord
         self.quiet: list[tuple[int, bool]] = []  # see RunRecord
+
+    def _equip_servers(self) -> None:
+        """Give the servers the CPUs and disks of their machines."""
+        machines = self.world.machines
+        for name, speed in self.trial.speeds.items():
+            machines[name].speed = speed
+            machines[name].update_slow()
+        for name, takes in self.trial.sync_times.items():
+            machines[name].fsync = takes
 
     def run(self) -> RunRecord:
         """Run the whole trial, and return its record."""
@@ -395,7 +407,8 @@ class Simulation:
         """Run until every running server knows which servers are down, or the protocol's promised time is over."""
         world, opinions = self.world, self.family.opinions
         assert opinions is not None
-        limit = world.now + round(opinions.settles(self.server_config, len(world.servers)) * 1e9)
+        configs = (self.server_config, *self._own_configs.values())
+        limit = world.now + round(max(opinions.settles(each, len(world.servers)) for each in configs) * 1e9)
         limit += repair_time(self.trial)
         step = max(20_000_000, 20_000 * len(world.servers))  # inspecting every server is expensive
         while world.now < limit and not world.stopped:

@@ -45,6 +45,10 @@ class Services(Observer):
         """See :class:`bench.runtime.engine.World`."""
         return self.machines[node].clock.wall(self.now)
 
+    def speed_of(self, node: str) -> float:
+        """See :class:`bench.runtime.world.World`."""
+        return 1 / self.machines[node].slow
+
     def interval_of(self, node: str) -> tuple[int, int]:
         """See :class:`bench.runtime.engine.World`."""
         return self.machines[node].clock.interval(self.now)

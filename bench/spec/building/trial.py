@@ -27,8 +27,11 @@ from ..trial_options import TrialOptions
 from . import programs
 from .faults import nemesis_of, scheduled
 from .load import workload_of
+from .machines import with_machines
 from .network import names_measurements, network_from, with_regions
 from .places import with_places
+
+MOST_SIGMA, MOST_BYTE_NS = 5, 1_000_000
 
 
 def draft(options: TrialOptions, subject: Subject) -> Trial:
@@ -37,12 +40,13 @@ def draft(options: TrialOptions, subject: Subject) -> Trial:
     Raises:
         UsageError: with one sentence for the first option that is wrong.
     """
-    trial = Trial(protocol=subject.name, service=_service(options), **options.values_for())
+    service = replace(_service(options), **options.values_for("service"))
+    trial = Trial(protocol=subject.name, service=service, **options.values_for())
     check_nodes(trial.nodes)  # before names are made for all of them
     trial = replace(trial, workload=workload_of(options, subject), network=network_from(options))
     trial = replace(trial, params=read_params(subject.family, (*programs.parameters(options), *options.param)))
     trial = with_regions(replace(trial, nemesis=nemesis_of(options, subject, trial)), options)
-    return with_places(trial, subject.family)
+    return with_places(with_machines(trial, options), subject.family)
 
 
 def finished(trial: Trial, options: TrialOptions, subject: Subject) -> Trial:
@@ -62,6 +66,7 @@ def finished(trial: Trial, options: TrialOptions, subject: Subject) -> Trial:
     if options.liveness is not None and trial.derives_liveness:
         trial = replace(trial, default_liveness=None)
     trial.validate()
+    subject.check_machines(trial)
     if names_measurements(options) and options.trace_order in (None, EVEN, WORST):
         trial = replace(trial, network=from_worst(trial.network, trial.warmup, trial.duration))
     _check_ranges(trial)
@@ -95,6 +100,7 @@ def drawn(options: TrialOptions, subject: Subject) -> Trial:
     trial = draw()
     if options.param:
         trial = draw(params={**trial.params, **read_params(subject.family, options.param)})
+        trial = with_machines(trial, options)
     trial.validate()
     _check_ranges(trial)
     build_configs(subject.family, trial.params, trial.nodes)
@@ -125,5 +131,9 @@ def _check_ranges(trial: Trial) -> None:
         raise UsageError(f"--check-budget {trial.check_budget_s:g} is out of range: seconds, above 0")
     if trial.actor_nodes < 0:
         raise UsageError(f"--actor-nodes {trial.actor_nodes} is out of range: 1 or more, or 0 to choose")
+    if trial.service.fsync_sigma > MOST_SIGMA:
+        raise UsageError(f"--fsync-sigma {trial.service.fsync_sigma:g} is out of range: 0 to {MOST_SIGMA}")
+    if trial.service.byte > MOST_BYTE_NS:
+        raise UsageError(f"--byte-ns {trial.service.byte:g} is out of range: 0 to {MOST_BYTE_NS}")
     if not 0 <= trial.clock_drift_ppm < 1e6:
         raise UsageError(f"--clock-drift-ppm {trial.clock_drift_ppm:g} is out of range: 0 to below 1000000")

@@ -39,6 +39,7 @@ class Cluster(Processes, Started, Generic[S]):
 
     Attributes:
         settings: Of the system.
+        own_settings: Of each member that has values of its own, by its name.
         member: The members by name.
         told: The events of the run, as (ns, node, event).
         settled: Whether no more events would come; an audit that has waited for them sets it.
@@ -58,12 +59,18 @@ class Cluster(Processes, Started, Generic[S]):
         self._links = surroundings.links
         self._disks = surroundings.disks
         self._slow_disks = surroundings.slow_disks
+        self.own_settings = surroundings.own_settings
         self._roles = system.roles(settings, nodes)
         self._first_options: dict[str, Options] = {}
         self.open()
 
     def open(self) -> None:
         """Create the state of a subclass."""
+
+    def settings_of(self, member: Member) -> S:
+        """The settings with the values that this member has of its own."""
+        own: S = self.own_settings.get(member.name, self.settings)
+        return own
 
     def of(self, role: str, shard: str = "") -> list[Member]:
         """The members with a role, in one shard or in all."""

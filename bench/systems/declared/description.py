@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, fields
+from dataclasses import dataclass, field, fields
 from typing import TYPE_CHECKING, Any, Generic, Literal, TypeVar
 
 import msgspec
@@ -90,6 +90,7 @@ class Surroundings:
         namespaces: where members run if the trial has a private network, also on one machine; it then has no ``links``.
         disks: true if data folders must be able to lose power.
         slow_disks: true if it must be possible to delay the syncs of members.
+        own_settings: the settings of each member that has values of its own.
     """
 
     links: Links | None = None
@@ -98,6 +99,7 @@ class Surroundings:
     namespaces: Machines | None = None
     disks: bool = False
     slow_disks: bool = False
+    own_settings: Mapping[str, Any] = field(default_factory=dict)
 
 
 class Started(ABC):
@@ -251,6 +253,7 @@ class Description(ABC, Generic[S]):
             load then has thousands of keys.
         focus: The two or three metrics that it is about. See :attr:`protocols.family.Family.focus`.
         capabilities: What it can be given.
+        per_server: The settings that may differ between members, which ``cluster.settings_of(member)`` returns.
         background: The settings in seconds that ``failover_s`` covers, or that no client waits for. The time for
             liveness is derived from the others by their names (:mod:`bench.trial.durations`).
         values: Whether its clients write all bytes of a register's value, or only the number in the first eight. A
@@ -277,6 +280,7 @@ class Description(ABC, Generic[S]):
     partitioned: Callable[[S, int], bool] = lambda settings, nodes: False
     focus: tuple[str, ...] = ()
     capabilities: Capabilities = Capabilities()
+    per_server: tuple[str, ...] = ()
     background: tuple[str, ...] = ()
     values: Literal["bytes", "numbers", "unknown"] = "unknown"
     single_threaded: bool = False

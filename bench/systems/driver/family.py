@@ -36,6 +36,7 @@ def family_of(system: Description[Any]) -> Family:
         lives_partitioned=lambda config: False,
         kinds=kinds,
         kind=system.kind,
+        per_server=system.per_server,
         background=system.background,
         partitioned=system.partitioned,
         focus=system.focus,

@@ -85,7 +85,7 @@ class Injector:
 
     async def prepare(self) -> None:
         """Find out how long the questions take that precede a fault, so that other machines are asked in time."""
-        if has_slow_disks(self._run.faults):
+        if has_slow_disks(self._run.faults) or self._run.trial.sync_times:
             self._run.go(watch_listeners(self._run.group))
         if self._run.machines is not None and self._run.machines.far and self._run.faults:
             self._leader_takes = await _time(self._run.group.leader())

@@ -27,6 +27,7 @@ from ...runtime.ray.machine.alarm import Alarm
 from ...runtime.ray.machine.hostclock import monotonic_ns
 from ...runtime.ray.node.generator import Generator
 from ...trial import MachineBias, Trial
+from ...trial.params import own_configs
 from ...trial.record import RunRecord
 from ...trial.timing import timing_of
 from ...units import nanoseconds
@@ -54,7 +55,7 @@ from .power import needs_disks
 from .recording import record_of, whereabouts
 from .roll_call import RollCall
 from .saving import Saver, load_libraries
-from .slow_disks import has_slow_disks
+from .slow_disks import check_sync_times, delay_each, has_slow_disks, unmet
 
 T = TypeVar("T")
 LEAD = 15_000_000
@@ -82,7 +83,8 @@ class SystemRun:
         machines: Machines | None = None,
         history: Path | None = None,
     ) -> None:
-        self.failover_s = system.failover_s(settings)
+        self.own_settings = own_configs(family, timing_of(trial, family).params, trial.nodes)
+        self.failover_s = max(map(system.failover_s, (settings, *self.own_settings.values())))
         self.derived: dict[str, float] = {}
         blocked_s = system.blocked_s(settings, kind_of(trial.workload, family).name)
         needed = nanoseconds(max(FAILOVERS * self.failover_s + blocked_s, LOSSY_S if trial.network.loss else 0))
@@ -104,6 +106,7 @@ class SystemRun:
         if trial.nemesis is not None:
             faults += generate(trial.nemesis, trial.seed, trial.duration, self.servers, "ray")
         far = machines is not None and machines.far
+        check_sync_times(trial.sync_times, far=far)
         targets = self.layout.targets
         self.faults = [
             check_fault(each, system, self.servers, self.clients, far=far, targets=targets) for each in faults
@@ -175,13 +178,15 @@ class SystemRun:
         return record
 
     def _surroundings(self) -> Surroundings:
+        patient = partial(with_patience, self.trial, self.system.settings())
         return Surroundings(
             links=self.network.proxy if self.between.proxies_members else None,
             front=self.network.proxy if self.between.clients else None,
             machines=self.machines if self.machines is not None and self.machines.far else None,
             namespaces=self.machines if self.between.packets else None,
             disks=self._disks,
-            slow_disks=has_slow_disks(self.faults),
+            slow_disks=has_slow_disks(self.faults) or bool(self.trial.sync_times),
+            own_settings={name: patient(each) for name, each in self.own_settings.items()},
         )
 
     def _watch_links(self) -> None:
@@ -251,7 +256,9 @@ class SystemRun:
         try:
             self._prepare_load()
             self._look_for_bypass()
+            before = self._wait(delay_each(self.group, self.trial.sync_times))
             self._measure()
+            self.warnings += self._wait(unmet(self.group, before))
             self._look_for_bypass()
             self.say("liveness")
             self.dead = liveness(self, self.trial, self.family, self.settings)

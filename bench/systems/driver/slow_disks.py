@@ -29,6 +29,27 @@ def check_slow_disk(fault: SlowDisk, *, far: bool) -> None:
         raise UsageError(reason)
 
 
+def check_sync_times(times: Mapping[str, int], *, far: bool) -> None:
+    """Like :func:`check_slow_disk`, for the times per sync of the members' machines."""
+    if times and not far and (reason := seccomp.missing()):
+        raise UsageError(f"fsync needs the fault slow-disk: {reason}")
+
+
+async def delay_each(group: Started, times: Mapping[str, int]) -> dict[str, Seen]:
+    """Add each member's ns to its syncs for the rest of the trial. Returns what the delayed ones have done so far."""
+    seen: dict[str, Seen] = {}
+    for name, more in times.items():
+        if more:
+            seen |= await delay_syncs(group, [name], more)
+    return seen
+
+
+async def unmet(group: Started, before: Mapping[str, Seen]) -> tuple[str, ...]:
+    """Warnings on what :func:`delay_each`, which returned ``before``, has not delayed."""
+    after = await delay_syncs(group, list(before), 0) if before else {}
+    return tuple(f"fsync lasted for the whole load, but {note}" for note in missed(before, after))
+
+
 async def delay_syncs(group: Started, members: Sequence[str], more: int) -> dict[str, Seen]:
     """Add so many ns to each sync of these members. Returns what each has done so far.
 

@@ -167,8 +167,8 @@ def _options(cluster: EtcdCluster, member: Member) -> Options:
     peers = (f"{each.name}={url(each, each.advertised[PEER])}" for each in cluster.of(MEMBER))
     return {
         "initial-cluster": ",".join(peers),
-        "election-timeout": round(cluster.settings.election_timeout_s * 1e3),
-        "heartbeat-interval": cluster.settings.heartbeat_ms,
+        "election-timeout": round(cluster.settings_of(member).election_timeout_s * 1e3),
+        "heartbeat-interval": min(cluster.settings_of(each).heartbeat_ms for each in cluster.of(MEMBER)),
         "pre-vote": str(cluster.settings.pre_vote).lower(),
     }
 
@@ -268,6 +268,7 @@ DECLARED: Declared[EtcdSettings, EtcdCluster] = Declared(
     requests=(Read, Write, Cas, Update, Inspect),
     kinds=kinds,
     allows=allows,
+    per_server=("election_timeout_s",),
     failover_s=lambda settings: 2 * settings.election_timeout_s,
     values="numbers",
     capabilities=Capabilities(

@@ -71,7 +71,7 @@ class OwnCluster(Cluster[Any]):
             name: Site(each.address, each.ports, folder_of(name), build_of(each), each.advertised)
             for name, each in self.member.items()
         }
-        return self.program.members(sites)
+        return self.program.members(sites, self.own_settings)
 
     def pool(self, number: int | None) -> Pool[Session]:
         """The sessions of the client with this number, or our own."""
@@ -146,7 +146,7 @@ class OwnCluster(Cluster[Any]):
 
     def upgrade(self, member: str, build: str) -> None:
         """Let the file see that build as the member's from now on."""
-        settings = msgspec.structs.replace(self.settings, build=build)
+        settings = msgspec.structs.replace(self.seen[member].settings, build=build)
         self._builds.append(program := type(self.program)(settings))
         self.seen[member] = replace(self.seen[member], build=program.executable(self.member[member]), settings=settings)
 

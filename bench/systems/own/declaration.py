@@ -189,6 +189,7 @@ def _declared(
         requests=(Read, Write) if recipe.calls.cas is None else (Read, Write, Cas),
         kinds=lambda settings: {"register": (model(settings),)},
         failover_s=failover_s,
+        per_server=tuple(name for name in defaults if name != TIMEOUT),
         background=tuple(name for name in defaults if name.endswith("_s") and name != TIMEOUT),
         values="numbers",
         capabilities=Capabilities(

@@ -22,7 +22,7 @@ class Member:
         folder: Its data folder, which is empty at the first start and survives a crash.
         config: The path of its configuration file, if the file declares one.
         build: The absolute path of the binary. After a rolling upgrade of this member, it is the new one.
-        settings: The trial's settings, as attributes.
+        settings: The trial's settings, as attributes, with this member's own values such as ``n1.timeout``.
         members: All members in order, including this one.
         restarted: Whether this start follows a crash or a shutdown.
         advertised_ports: The ports at which its peers must reach it, by the same labels: a proxy's, or its own.

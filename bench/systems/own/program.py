@@ -98,8 +98,8 @@ class OwnProgram(declared.Program):
         """The start of the binary's hash, since no flag is known that would print a version."""
         return xxhash.xxh3_64_hexdigest(Path(self.path()).read_bytes())[:8] if self.path() else ""
 
-    def members(self, sites: Mapping[str, Site]) -> dict[str, Member]:
-        """The members as the file sees them."""
+    def members(self, sites: Mapping[str, Site], own_settings: Mapping[str, Any]) -> dict[str, Member]:
+        """The members as the file sees them. ``own_settings`` has the settings of those that differ."""
         members: list[Member] = []
         for name, (address, ports, folder, build, advertised) in sites.items():
             member = Member(
@@ -110,7 +110,7 @@ class OwnProgram(declared.Program):
                 folder=folder / name,
                 config=folder / f"{name}-{self.recipe.config_name}",  # some servers insist on an empty data folder
                 build=build,
-                settings=self._settings,
+                settings=own_settings.get(name, self._settings),
                 members=members,
             )
             members.append(member)
@@ -125,7 +125,7 @@ class OwnProgram(declared.Program):
             sites[f"n{number}"] = Site(
                 LOOPBACK, ports, Path("DATA"), self.path() or os.path.abspath(self.binary), others
             )
-        text = repr([*map(self.launch, self.members(sites).values())])
+        text = repr([*map(self.launch, self.members(sites, {}).values())])
         return any(re.search(rf"\b{port}\b", text) for port in range(TELLTALE, next(advertised)))
 
     def launch(self, member: Member) -> Launch:

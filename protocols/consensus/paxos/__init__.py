@@ -37,6 +37,7 @@ family = Family(
     tolerates=lambda n: 1 if n >= 3 else 0,
     quorum=lambda config, n: quorums(config.phase1_quorum, config.phase2_quorum, n)[1],
     lives_partitioned=lives_partitioned,
+    per_server=("election_timeout_s",),
     timescale=lambda config: config.election_timeout_s[0],
     variants=(
         {},

@@ -8,6 +8,7 @@ import msgspec
 
 from ...eviction import MAX_SESSIONS
 from ...node import SECOND
+from ...parameters import ByServer, values_among
 from ...sessions import check_max_sessions
 from .synod import intersect, quorums
 
@@ -45,6 +46,7 @@ class PaxosConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fiel
     snapshot_trailing: int = 1000
     max_sessions: int = MAX_SESSIONS
     page_slots: int = 256
+    election_timeout_s_by_server: ByServer[tuple[float, float]] = ()
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be, alone or in a cluster of ``nodes``."""
@@ -81,8 +83,9 @@ class PaxosConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fiel
 
     @property
     def heartbeat(self) -> int:
-        """Heartbeat interval in ns."""
-        return round((self.heartbeat_s or self.election_timeout_s[0] / 3) * SECOND)
+        """Heartbeat interval in ns. By default, it suits the server with the shortest election timeout."""
+        shortest_s = min(low for low, _ in values_among(self.election_timeout_s, self.election_timeout_s_by_server))
+        return round((self.heartbeat_s or shortest_s / 3) * SECOND)
 
     @property
     def election_timeout(self) -> tuple[int, int]:

@@ -30,6 +30,7 @@ family = Family(
     kinds=REPLICATED,
     # Without PreVote a server that hears nobody deposes one leader after the other, by ever higher terms.
     lives_partitioned=lambda config: config.pre_vote and config.check_quorum,
+    per_server=("election_timeout_s",),
     timescale=lambda config: config.election_timeout_s[0],
     # Few sessions never come with few entries per message: most commands then open a session first, and one entry per
     # message cannot carry both at the load of the torture.

@@ -7,6 +7,7 @@ from typing import Literal
 import msgspec
 
 from ...node import SECOND
+from ...parameters import ByServer, values_among
 from .quorum import default_heartbeat
 
 ReadMode = Literal["index", "lease", "follower", "log"]
@@ -65,6 +66,7 @@ class RaftConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
     max_sessions: int = 0
     max_read_batches: int = 1000
     catch_up_timeouts: int = 10
+    election_timeout_s_by_server: ByServer[tuple[float, float]] = ()
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be, alone or in a cluster of ``nodes``."""
@@ -121,7 +123,12 @@ class RaftConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
     @property
     def heartbeat(self) -> int:
         """Heartbeat interval in ns."""
-        return round((self.heartbeat_s or default_heartbeat(self.election_timeout_s[0])) * SECOND)
+        return round((self.heartbeat_s or default_heartbeat(self.shortest_timeout_s)) * SECOND)
+
+    @property
+    def shortest_timeout_s(self) -> float:
+        """The minimum election timeout of any server. Heartbeats and leases must suit that server."""
+        return min(low for low, _ in values_among(self.election_timeout_s, self.election_timeout_s_by_server))
 
     @property
     def election_timeout(self) -> tuple[int, int]:

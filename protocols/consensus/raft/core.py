@@ -8,7 +8,7 @@ import msgspec
 
 from ...family import Glance
 from ...gaps import Gaps
-from ...node import Context, Durable, Node
+from ...node import SECOND, Context, Durable, Node
 from ...statemachine import Command, Result
 from .config import RaftConfig
 from .log import Log
@@ -138,6 +138,7 @@ class Core(Node):
         self.log = Log(base.index, base.term, durable.log("log").entries, self.applied, members)
         self.leader = ""
         self.low, self.high = self.config.election_timeout
+        self.lowest = round(self.config.shortest_timeout_s * SECOND)  # of all servers
         # Before it crashed it may have heard a leader, whose lease counts on it: it is bound as if that were just now.
         self.heard_at = ctx.monotonic() if self.config.bound else UNHEARD
         self.random = ctx.rng.random

@@ -71,7 +71,7 @@ class Reads(Core):
         sent = self.rounds_sent
         done = 0
         while done < len(sent) and sent[done][0] <= confirmed:
-            self.lease_end = sent[done][1] + lease(self.low, self.config.drift_bound_ppm / 1e6)
+            self.lease_end = sent[done][1] + lease(self.lowest, self.config.drift_bound_ppm / 1e6)
             done += 1
         del sent[:done]
 

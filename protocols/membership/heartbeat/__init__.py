@@ -26,6 +26,7 @@ family = Family(
     kind="membership",
     kinds={"membership": ()},
     tolerates=lambda n: n - 1,
+    per_server=("threshold",),
     timescale=lambda config: max(0.02, config.quickest()),
     opinions=Opinions(
         down=lambda view: view.down,

@@ -47,7 +47,7 @@ class Work(Reads):
             units = sum(each.sequence > self.history.last for each in message.updates)
         elif isinstance(message, Change):
             units = (source, message.number) not in self.history.seen
-        self.job_s = units * self.kinds[type(message)][1]
+        self.job_s = units * self.kinds[type(message)][1] / ctx.speed()
         ctx.set_timer("work", round(self.job_s * SECOND))
 
     @on_timer("work")

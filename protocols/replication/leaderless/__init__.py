@@ -127,12 +127,14 @@ family = Family(
     audits=audits,
     stated=stated,
     numbers=numbers,
+    per_server=("vnodes", "phi_threshold"),
     replicas_of=replicas_of,
     measures=lambda config: ("waits", "refusals") if config.phi_threshold else ("waits",),
     failover_s=lambda server, client, n: 2 * max(server.request_timeout_s, server.read_timeout_s),
     # Conflicts between replicas show only on few keys, so it gets many only if the ring is what was asked about.
     partitioned=lambda config, n: (
-        config.replicas < n and (config.replicas == 1 or config.vnodes != type(config)().vnodes)
+        config.replicas < n
+        and (config.replicas == 1 or config.vnodes != type(config)().vnodes or bool(config.vnodes_by_server))
     ),
     focus=("read_p99", "write_p99", "busiest_node_share"),
 )

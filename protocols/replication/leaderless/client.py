@@ -46,7 +46,7 @@ class Client(Caller[Pending]):
         super().start(ctx, durable)
         config = self.config
         self.servers = tuple(sorted(ctx.bootstrap, key=natural))
-        self.ring: Ring = ring_of(self.servers, config.vnodes, config.zones, config.token_seed)
+        self.ring: Ring = ring_of(self.servers, config.vnodes, config.zones, config.token_seed, config.vnodes_by_server)
         self.n = min(config.replicas, len(self.servers))
         self.near = self.servers.index(home_of(ctx.id, ctx.bootstrap, self.config.home_servers))
         zone = zone_of(self.near, config.zones)

@@ -9,7 +9,7 @@ import msgspec
 from ...membership.heartbeat.config import DetectorConfig
 from ...membership.heartbeat.phi import timeout_exponential
 from ...node import SECOND
-from ...parameters import Homes, Seed, Zones
+from ...parameters import ByServer, Homes, Seed, Zones, values_among
 from . import levels
 
 Conflict = Literal["lww", "vv", "dvv"]
@@ -108,6 +108,8 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     phi_threshold: float = 0.0
     heartbeat_s: float = 0.1
     token_seed: Seed = "per-trial"
+    vnodes_by_server: ByServer[int] = ()
+    phi_threshold_by_server: ByServer[float] = ()
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be, alone or in a cluster of ``nodes``."""
@@ -138,6 +140,10 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
             raise ValueError(f"phi_threshold {self.phi_threshold:g} is out of range: 0.5 to 100, or 0 for no detector")
         if not 0.001 <= self.heartbeat_s <= 3600:
             raise ValueError(f"heartbeat_s {self.heartbeat_s:g} is out of range: 0.001 to 3600 seconds")
+        if len({bool(each) for each in values_among(self.phi_threshold, self.phi_threshold_by_server)}) > 1:
+            raise ValueError(
+                "phi_threshold must be above 0 on all servers or on none: one without a detector sends no heartbeats"
+            )
         if self.phi_threshold and self.sloppy:
             raise ValueError("sloppy True needs phi_threshold 0: with the detector, only replicas count for a quorum")
 
@@ -227,6 +233,7 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     max_offset_s: float = 0.5
     token_seed: Seed = "per-trial"
     home_servers: Homes = ()
+    vnodes_by_server: ByServer[int] = ()
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be, alone or in a cluster of ``nodes``."""

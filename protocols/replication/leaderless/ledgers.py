@@ -8,7 +8,7 @@ from operator import attrgetter
 from typing import Any, ClassVar
 
 from ...audit import Watch
-from ...parameters import Seed
+from ...partitioning.ring import Ring
 from . import items
 from .config import ServerConfig
 from .items import Item
@@ -24,12 +24,13 @@ def replicas(view: View, key: str) -> tuple[str, ...]:
 
 def replicas_of(config: ServerConfig, servers: tuple[str, ...], key: str) -> tuple[str, ...]:
     """Which of these servers keep the key."""
-    return _preference(servers, config.vnodes, config.zones, config.token_seed, key)[: config.replicas]
+    ring = ring_of(servers, config.vnodes, config.zones, config.token_seed, config.vnodes_by_server)
+    return _preference(ring, key)[: config.replicas]
 
 
 @lru_cache(maxsize=4096)
-def _preference(servers: tuple[str, ...], vnodes: int, zones: tuple[str, ...], seed: Seed, key: str) -> tuple[str, ...]:
-    return ring_of(servers, vnodes, zones, seed).preference(key)
+def _preference(ring: Ring, key: str) -> tuple[str, ...]:
+    return ring.preference(key)
 
 
 def holds(how: str, mine: Item | None, item: Item) -> bool:

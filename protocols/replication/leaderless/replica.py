@@ -42,7 +42,7 @@ class Replica:
         self.me = ctx.id
         self.servers = tuple(sorted(ctx.bootstrap, key=natural))
         self.n = min(config.replicas, len(self.servers))
-        self.ring: Ring = ring_of(self.servers, config.vnodes, config.zones, config.token_seed)
+        self.ring: Ring = ring_of(self.servers, config.vnodes, config.zones, config.token_seed, config.vnodes_by_server)
         self.zones = {server: zone_of(position, config.zones) for position, server in enumerate(self.servers)}
         self.suspects: set[str] = set()
         self.ledger: deque[tuple[Any, ...]] = deque(maxlen=LEDGER)

@@ -24,7 +24,7 @@ def stated(config: ServerConfig) -> tuple[str, ...]:
         return ()
     return (
         f"Each replica waits out a stated service time of {config.work_s * 1e3:g} ms per request, one at a time "
-        f"(work_s), which limits it to {1 / config.work_s:g} requests per second.",
+        f"(work_s), which limits it to {1 / config.work_s:g} requests per second at the usual speed of a CPU.",
     )
 
 
@@ -57,6 +57,7 @@ family = Family(
     recovery=("log/suspected", "log/elected", "log/committed"),
     tolerates=lambda n: 1 if n >= 3 else 0,
     lives_partitioned=lives_partitioned,
+    per_server=("vnodes", "election_timeout_s"),
     timescale=lambda config: config.election_timeout_s[0],
     glance=glance,
     reconfigures=True,

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Annotated, Literal, NamedTuple
 
 from ...consensus.raft import RaftConfig
-from ...parameters import Count, Delay, Parameters, Seconds, Seed, Within
+from ...parameters import ByServer, Count, Delay, Parameters, Seconds, Seed, Within
 from ..leaderless import levels
 from ..leaderless.config import REPLICAS, check_copies
 
@@ -51,7 +51,8 @@ class ServerConfig(Parameters, frozen=True, kw_only=True, forbid_unknown_fields=
         random_changes: for soak tests: the leader makes random joins, leaves and replacements, one after another,
             until the ring has changed about this many times.
         work_s: service time in seconds. A replica waits this long for each read or write, one at a time and without
-            using the CPU, and queues up to max_operations more. 0 serves them at once.
+            using the CPU, and queues up to max_operations more. A slower machine takes longer. 0 serves them at
+            once.
     """
 
     replicas: int = REPLICAS
@@ -72,6 +73,8 @@ class ServerConfig(Parameters, frozen=True, kw_only=True, forbid_unknown_fields=
     preload_bytes: Number = 1000
     random_changes: Number = 0
     work_s: Delay = 0.0
+    vnodes_by_server: ByServer[int] = ()
+    election_timeout_s_by_server: ByServer[tuple[float, float]] = ()
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value is invalid, alone or in a cluster of ``nodes``."""
@@ -89,7 +92,9 @@ class ServerConfig(Parameters, frozen=True, kw_only=True, forbid_unknown_fields=
     @property
     def raft(self) -> RaftConfig:
         """The parameters of the metadata group."""
-        return RaftConfig(election_timeout_s=self.election_timeout_s)
+        return RaftConfig(
+            election_timeout_s=self.election_timeout_s, election_timeout_s_by_server=self.election_timeout_s_by_server
+        )
 
 
 class Quorums(NamedTuple):

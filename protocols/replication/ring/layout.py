@@ -23,9 +23,10 @@ from ...partitioning.ring import token
 Members = tuple[tuple[str, str], ...]
 """(server, the name from which its tokens are drawn). A replacement inherits the name, and so the tokens.
 
-Allocated tokens depend on who was on the ring before, so their name lists them, after ``LISTED``.
+Allocated tokens depend on who was on the ring before, so their name lists them, after ``LISTED``. Where servers differ
+in their number of random tokens, each name ends in ``COUNTED`` and that number.
 """
-LISTED = "="
+LISTED, COUNTED = "=", "*"
 
 
 class Layout(msgspec.Struct, frozen=True, array_like=True):
@@ -78,7 +79,8 @@ def _points(name: str, vnodes: int) -> list[int]:
     """The tokens that the name lists, or those that :class:`protocols.partitioning.ring.Ring` draws for it."""
     if name.startswith(LISTED):
         return [int(each, 16) for each in name.removeprefix(LISTED).split()]
-    return [token(f"{name}#{number}") for number in range(vnodes)]
+    name, _, count = name.partition(COUNTED)
+    return [token(f"{name}#{number}") for number in range(int(count or vnodes))]
 
 
 @lru_cache(maxsize=256)

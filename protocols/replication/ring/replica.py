@@ -10,7 +10,7 @@ from ...partitioning.ring import natural
 from ..leaderless import items
 from ..leaderless.items import Item, Sibling, Version
 from .config import ServerConfig, quorums_of
-from .layout import Layout, Members, allocated, placement_of
+from .layout import COUNTED, Layout, Members, allocated, placement_of
 from .messages import Answer, Query, Refused, Replicate, Replicated
 
 LEDGER = 16
@@ -60,8 +60,11 @@ class Replica:
     def joined(self, members: Members, server: str, epoch: int) -> Members:
         """The members and one more, with allocated tokens, or random ones that nobody has had before that epoch."""
         name = f"{server}/{self.config.token_seed}/{epoch}"
+        vnodes = dict(self.config.vnodes_by_server).get(server, self.config.vnodes)
         if self.config.allocation == "cassandra":
-            name = allocated(members, name, self.config.vnodes, self.quorums.n)
+            name = allocated(members, name, vnodes, self.quorums.n)
+        elif self.config.vnodes_by_server:
+            name = f"{name}{COUNTED}{vnodes}"
         return (*members, (server, name))
 
     def note(self, *event: Any) -> None:

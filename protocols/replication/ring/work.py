@@ -5,9 +5,12 @@ from __future__ import annotations
 from collections import deque
 from typing import Any
 
-from ...node import SECOND, Context, Durable, on, on_timer
+from ...node import MILLISECOND, SECOND, Context, Durable, on, on_timer
 from .messages import Query, Replicate
 from .replica import Replica
+
+CATCH_UP = 20 * MILLISECOND
+"""The lateness that a slow server makes up for. A live one runs only in slices, which must not slow its work twice."""
 
 
 class Work(Replica):
@@ -16,6 +19,7 @@ class Work(Replica):
     Attributes:
         job: the read or write that left the queue last.
         due: when the first of ``jobs`` is done, in ns.
+        job_s: its service time at the speed that the CPU had when it began.
     """
 
     def start(self, ctx: Context, durable: Durable) -> None:
@@ -24,6 +28,7 @@ class Work(Replica):
         self.jobs: deque[tuple[str, Query | Replicate]] = deque()
         self.job: Query | Replicate | None = None
         self.due = 0
+        self.job_s = 0.0
 
     @on(Query, Replicate)
     def arrived(self, ctx: Context, source: str, message: Query | Replicate) -> None:
@@ -51,14 +56,15 @@ class Work(Replica):
         """A request takes effect at the end of its service time."""
         source, self.job = self.jobs.popleft()
         self._serve(ctx, source, self.job)
-        ctx.mark("worked", seconds=self.config.work_s)
+        ctx.mark("worked", seconds=self.job_s)
         if self.jobs:
             self._work_from(ctx, self.due)  # not from now, or every late timer would lower the capacity
 
     def _work_from(self, ctx: Context, begin: int) -> None:
-        now = ctx.monotonic()
-        self.due = max(now, begin + round(self.config.work_s * SECOND))
-        ctx.set_timer("work", self.due - now)
+        now, speed = ctx.monotonic(), ctx.speed()
+        self.job_s = self.config.work_s / speed
+        self.due = max(now - (CATCH_UP if speed < 1 else 0), begin + round(self.job_s * SECOND))
+        ctx.set_timer("work", max(0, self.due - now))
 
     def _serve(self, ctx: Context, source: str, message: Query | Replicate) -> None:
         if isinstance(message, Query):

@@ -41,6 +41,8 @@ OPTIONS: dict[str, dict[str, Any]] = {
             "torture": True, "spans": True, "extremes": "size", "bin": "sh", "args": "a", "env": "A=1", "files": NODE,
             "write_share": 0.5, "conflict_share": 0.5, "leader_region": "virginia", "runtime": "sim",
             "record_mb": 1, "log_mb": 1, "preload": True, "machine_per_server": True,
+            "cpu": "0.5x", "fsync": "2ms", "machine": "n1: cpu=0.5x fsync=2ms", "message_time": "50us", "byte_ns": 100,
+            "wakeup_time": "100us", "fsync_sigma": 0.5,
         }.items()
     },
     "arrival": {"rate": 7, "arrival": "constant"},

@@ -58,6 +58,7 @@ class Injector(ConditionFaults):
             self.records[number]["end"] = booted
             self._note_restart(number, list(self.records[number]["targets"]))
         self.pending.clear()
+        self.slow_machines()
 
     def _boot(self, names: list[str], number: int = -1, at: int = 0) -> None:
         """Boot the nodes that fault ``number`` killed, at time ``at`` or as soon as there are processes for them.
@@ -78,8 +79,19 @@ class Injector(ConditionFaults):
         if number >= 0:
             self._date(number, "end", booted)
             self._note_restart(number, victims)
-        if slowed := [name for name in victims if self.troubles.slow.get(name)]:  # a new process has full speed
+        if slowed := [name for name in victims if self.troubles.slowness(name) > 1]:  # a new process is fast
             self.at(booted, lambda: self._slow_again(slowed))
+
+    def slow_machines(self) -> None:
+        """Give the running processes of slow machines their speed."""
+        if self.troubles.speeds:
+            self._slow_again(list(self.troubles.speeds))
+
+    def end_slow_machines(self) -> None:
+        """Give all machines their full speed, so that they do not hold up the collection of the record."""
+        slowed, self.troubles.speeds = list(self.troubles.speeds), {}
+        if slowed:
+            self._slow_again(slowed)
 
     def _slow_again(self, names: list[str]) -> None:
         self._set_speeds(self._up(names))
@@ -114,6 +126,7 @@ class Injector(ConditionFaults):
             self.at(self.now() + RETRY, lambda: self._restart_fenced(node))
         elif node in self.supervisor.down:
             self.supervisor.boot([node])
+            self.slow_machines()
 
     # --- processes ---------------------------------------------------------------------------------------------------
 
@@ -248,16 +261,13 @@ class Injector(ConditionFaults):
         self._record(fault, names, fault.length, undo, start)
 
     def _set_speeds(self, names: list[str]) -> int:
-        logical = False
+        """Signals slow a process down. Its host is told too, since work with a stated time follows the speed."""
         signalled: list[Order] = []
         for name in names:
             placement = self.supervisor.where[name]
-            if not placement.alone:
-                logical = True
-            elif placement.worker is not None and placement.up:
-                factor = max(self.troubles.slow.get(name) or (1.0,))
-                signalled += self._signals.slow(placement.worker, factor, self.effects.due)
-        return self._apply_orders(signalled, logical=logical)
+            if placement.alone and placement.worker is not None and placement.up:
+                signalled += self._signals.slow(placement.worker, self.troubles.slowness(name), self.effects.due)
+        return self._apply_orders(signalled, logical=True)
 
     def _fire_membership(self, fault: spec.Membership) -> None:
         names = self._up(self._names(fault.target))

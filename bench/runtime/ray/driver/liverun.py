@@ -23,12 +23,11 @@ from ....network.replay import Replays
 from ....trial import Trial
 from ....trial.leader_region import place_leader
 from ....trial.record import RunRecord
-from ....trial.repairs import repair_time
 from ....trial.timing import timing_of
 from ....workload.final import Order, Seen
 from ....workload.loads import kind_of
 from ...leadership import ready_mark
-from ...opinions import agreed
+from ...opinions import agreed, settling_time
 from ...phases import (
     PROBES,
     awaited,
@@ -121,6 +120,7 @@ class LiveRun:
         self.progress("starting nodes")
         self.watch.enter("starting nodes", CREATE_S + 3 * ANSWER_S)
         self.supervisor.start(spares)
+        self.injector.slow_machines()
         if where := self.supervisor.whereabouts():
             self.progress(where)
 
@@ -172,6 +172,7 @@ class LiveRun:
         models = (*self.models, *awaited(trial, self.family))
         rested = end_quietly(self, trial, models, lingers_s, self._work_pending, self.timing, always=settles)
         self.progress("collecting")
+        self.injector.end_slow_machines()
         record = self._collect(start, load_end, liveness_failure)
         record.rested = rested
         return record
@@ -255,7 +256,7 @@ class LiveRun:
         """After faults, give the failure detectors their promised time to learn which servers are up."""
         opinions = self.family.opinions
         assert opinions is not None
-        needed = round(opinions.settles(self.server_config, self.trial.nodes) * 1e9) + repair_time(self.trial)
+        needed = settling_time(self.trial, self.family)
         since = monotonic_ns()
         if self.injector.records:
             self.injector.run(since + min(needed, self.timing.liveness))

@@ -45,6 +45,7 @@ class Schedule:
         self.owner: dict[str, int] = {}
         self.pending: set[int] = set()
         self.troubles = Troubles()
+        self.troubles.speeds, self.troubles.sync_times = supervisor.trial.speeds, supervisor.trial.sync_times
         self._heap: list[tuple[int, int, Callable[[], None]]] = []
         self._sequence = count()
         self._undo: dict[int, Undo] = {}

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Mapping
 
 from ....faults import spec
 from ....network.latency import Latency
@@ -17,6 +18,7 @@ class Troubles:
     """The faults that :class:`.faults.Injector` has set and not yet undone; several may add up on one link or node.
 
     Attributes:
+        speeds, sync_times: those of the servers' machines, on top of which the faults come.
         cuts: links -> the faults (by number) that cut them.
         extra, lossy: links -> the faults that delay them, or that lose and duplicate messages; ``omitted``: links ->
             the probabilities with which a process omits to send or to receive over them.
@@ -29,6 +31,8 @@ class Troubles:
     """
 
     def __init__(self) -> None:
+        self.speeds: Mapping[str, float] = {}
+        self.sync_times: Mapping[str, int] = {}
         self.cuts: dict[Pair, list[int]] = {}
         self.extra: dict[Pair, list[Latency]] = {}
         self.lossy: dict[Pair, list[spec.LossyLink]] = {}
@@ -59,6 +63,10 @@ class Troubles:
             None if self.load is None else self.load + offset,
         )
 
+    def slowness(self, name: str) -> float:
+        """The factor on a node's CPU time, from its machine and the slowest of its faults."""
+        return max(self.slow.get(name) or (1.0,)) / self.speeds.get(name, 1.0)
+
     def _link(self, pair: Pair) -> LinkTrouble:
         lossy = self.lossy.get(pair, ())
         return LinkTrouble(
@@ -73,7 +81,9 @@ class Troubles:
     def _node(self, placement: Placement, name: str) -> NodeTrouble:
         return NodeTrouble(
             paused=bool(self.paused.get(name)),
-            slow=1.0 if placement.alone else max(self.slow.get(name) or (1.0,)),
+            slow=1.0 if placement.alone else self.slowness(name),
+            speed=1 / self.slowness(name),
+            fsync=self.sync_times.get(name, 0),
             slow_disk=self.slow_disk[name],
             disk_full=self.full[name] > 0,
             lie=(self.lies.get(name) or ("",))[-1],

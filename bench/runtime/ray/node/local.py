@@ -233,7 +233,7 @@ class LocalNode:
         if self.engine is not None:
             self.engine.disk_full = trouble.disk_full
         if self.wal is not None:
-            self.wal.extra = trouble.slow_disk
+            self.wal.least, self.wal.extra = trouble.fsync, trouble.slow_disk
         if trouble.slow > 1 and before.slow <= 1:
             self._resting = False
             self._alarm.at(monotonic_ns() + _PERIOD, self._slice)
@@ -419,6 +419,10 @@ class LocalNode:
     def wall_of(self, node: str) -> int:
         """See :class:`bench.runtime.engine.World`."""
         return self.clock.wall(monotonic_ns())
+
+    def speed_of(self, node: str) -> float:
+        """See :class:`bench.runtime.world.World`."""
+        return self._trouble.speed
 
     def interval_of(self, node: str) -> tuple[int, int]:
         """See :class:`bench.runtime.engine.World`."""

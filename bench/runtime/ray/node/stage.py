@@ -19,7 +19,7 @@ from protocols.family import RESOURCE, Family
 from protocols.node import Node
 
 from ....trial.mutation import find_mutant
-from ....trial.params import build_configs
+from ....trial.params import build_configs, own_configs
 from ....workload.closed import Reply
 from ...child import Scoped
 from ...engine import DiskFull, Engine
@@ -128,12 +128,13 @@ class Stage:
         if trial.mutant is not None:
             params = {**find_mutant(family, trial.mutant).params, **params}
         kind, make = self._role(family, *build_configs(family, params, trial.nodes))
+        own = own_configs(family, params, trial.nodes)
         numbers = {name: number for number, name in enumerate(plan.names)}
         for name in plan.nodes:
             node = self.nodes[name] = self._node_type()(
                 name,
                 numbers[name],
-                partial(make, name),
+                partial(kind, own[name]) if name in own else partial(make, name),
                 trial.seed,
                 plan.servers,
                 Path(plan.folder) / name,

@@ -37,6 +37,7 @@ class Wal:
 
     Attributes:
         durable_turn: the records of all turns up to this one are on disk. Only a finished fdatasync raises it.
+        least: ns that every sync takes at least; the rest of them is waited out after the write.
         extra: ns that every sync takes longer (a slow disk); the wait comes before the write.
         fsyncs, bytes_written: so far in this life.
         sync_times: ns each sync took.
@@ -54,7 +55,7 @@ class Wal:
         self.path = folder / "wal"
         self.life = life
         self.durable_turn = 0
-        self.extra = 0
+        self.least = self.extra = 0
         self.last_sync = 0
         self.fsyncs = 0
         self.bytes_written = 0
@@ -106,7 +107,7 @@ class Wal:
         """
         if self._compaction is not None and self._compaction.wanted:
             return False
-        return not self.extra and self.fsyncs >= _LEARN and self._recent < FAST
+        return not (self.least or self.extra) and self.fsyncs >= _LEARN and self._recent < FAST
 
     def sync(self) -> int:
         """Start to write and sync all waiting records; ``done`` is called at the end. Returns the turn it will cover.
@@ -188,6 +189,8 @@ class Wal:
                 if self.extra and self._closed.wait(self.extra / 1e9):
                     break
                 self._store(data)
+                if self.least and (left := began + self.extra + self.least - monotonic_ns()) > 0:
+                    self._closed.wait(left / 1e9)
             except OSError as failure:
                 error = self._failure(failure)
             if self._closed.is_set():

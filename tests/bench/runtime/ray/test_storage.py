@@ -233,6 +233,10 @@ class StillWorld:
 
     wall_of = monotonic_of
 
+    def speed_of(self, node: str) -> float:
+        """See :class:`bench.runtime.world.World`."""
+        return 1.0
+
     def interval_of(self, node: str) -> tuple[int, int]:
         return 0, 0
 
