@@ -128,3 +128,20 @@ def test_the_time_for_liveness_follows_the_slowest_server() -> None:
         bench.make_trial("raft", param={name: "3s..6s"}) for name in ("n2.election_timeout_s", "election_timeout_s")
     )
     assert timing_of(one, family).liveness == timing_of(every, family).liveness >= 60e9
+
+
+@pytest.mark.live
+@pytest.mark.parametrize("actor_nodes", [1, 3])
+def test_actors_get_their_machines_and_parameters(actor_nodes: int, ray_session: Any) -> None:
+    """Only lower bounds of times are asserted, and those also hold for the process that replaces a killed one."""
+    options = {
+        "param": {"replicas": 1, "work_s": "5ms", "vnodes": 1, "n1.vnodes": 1000},
+        "machine": "n1: cpu=0.25x fsync=30ms",
+        "fault": "crash n1 at 300ms for 200ms",
+    }
+    trial = bench.make_trial("ring", runtime="ray", actor_nodes=actor_nodes, clients=2, duration=3, keys=100, **options)
+    result, record = run_trial(trial, session=ray_session, floor=False)
+    worked = [mark for mark in record.marks if mark.name == "worked"]
+    assert {mark.fields["seconds"] for mark in worked if mark.node == "n1" and mark.at < record.load_end} == {0.02}
+    assert sum(mark.node == "n1" for mark in worked) > 0.8 * len(worked)
+    assert result.costs["n1"].fsync_p50_s >= 0.03

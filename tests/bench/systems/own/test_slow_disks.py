@@ -115,3 +115,12 @@ def test_what_is_refused(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Non
     for target, sentence in (("n1", "the reason"), ("c1", "clients have no disk")):
         with pytest.raises(UsageError, match=sentence):
             own_commands(make_trial(file, runtime="ray", fault=f"slow-disk {target} by 1ms at 1s for 1s"))
+
+
+@filters
+@pytest.mark.live
+def test_a_machine_syncs_slowly_for_the_whole_load(tmp_path: Path, no_namespaces: None) -> None:
+    result, record = run(syncing(tmp_path), nodes=2, duration=1.5, fsync="80ms")
+    assert median_ms(record, 0, None) >= 80
+    assert not result.faults
+    assert [each for each in result.warnings if "fsync" in each and "n2 made no sync" in each]
