@@ -56,7 +56,7 @@ def plot(
         x: the axis or the metric along the bottom.
         y: the metrics to plot.
         by: the axes whose values each get a line, or the rows of a heat map. Beside those of the sweep there are
-            ``region`` and ``operation``.
+            ``region`` and ``operation``. ``node`` and ``link`` have the numbers of ``node_frame`` and ``link_frame``.
         where: axis -> the value, or the list of values, to plot in that order.
         width: ``column`` (3.33 inches), ``page`` (7 inches), or inches.
         out: a file to write, which ends in ``.pdf``, ``.svg`` or ``.png``.

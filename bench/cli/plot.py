@@ -18,6 +18,7 @@ HELP = """Plot one or more sweeps, as PDF, SVG or PNG at the width of a paper's 
 RUN is the folder of a sweep or a run, part of a name in runs/, latest, or a URI. Several are joined, and whatever
 differs between them becomes an axis. Without options you get the first plot of the report. Axes that are neither --x
 nor --by become panels. Beside the axes of the sweep there are region (of the clients) and operation (its kind).
+With the axis node, --y takes cpu, core_share, messages, bytes and syncs, and with link, messages and bytes.
 
 A label that names a unit, as "latency (s)" does, gets its numbers in that unit. Limits are numbers on the axis, or have
 a unit, and one end may be left out. An option of the y axis is given once, or once per metric. A timeline by region or
@@ -41,6 +42,7 @@ Examples:
   bench plot latest --kind cdf --by region --where protocol=raft --out regions.png
   bench plot latest --kind bar --x nodes --y outage --statistic mean --y-label "downtime (s)" --label raft=Raft
   bench plot latest --kind time --y throughput --by region --step 500ms --x-limits 2..8
+  bench plot latest --x node --y cpu,bytes --out nodes.pdf
   bench plot before after --kind cdf --y outage --out outages.pdf
 """
 

@@ -6,6 +6,7 @@ from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 
 from ..faults.spec import FaultRecord
+from ..network.bandwidth import Pipe, Pipes
 from ..runtime.sim.paths import Path
 from ..runtime.sim.sends import Send
 from ..units import seconds
@@ -61,16 +62,18 @@ def _of_elections(elections: Iterable[Election]) -> Iterator[Moment]:
         yield each.won.at, each.won.node, "is elected"
 
 
-def busiest_link(sends: Iterable[Send], bandwidth: float, length_s: float) -> LinkLoad | None:
-    """The link that was given the most bytes within so many seconds; None without any."""
-    links: defaultdict[str, list[Send]] = defaultdict(list)
+def busiest_link(sends: Iterable[Send], pipes: Pipes, length_s: float) -> LinkLoad | None:
+    """The card or link that was given most for its bandwidth within so many seconds; None without any."""
+    links: defaultdict[Pipe, list[Send]] = defaultdict(list)
     for each in sends:
-        links[f"{each.source} to {each.target}"].append(each)
+        for pipe in pipes.of(each.source, each.target):
+            links[pipe].append(each)
     if not links:
         return None
-    link = max(links, key=lambda name: sum(each.size for each in links[name]))
+    link = max(links, key=lambda pipe: sum(each.size for each in links[pipe]) / pipe.rate)
     sizes: Counter[str] = Counter()
     for each in links[link]:
         sizes[each.name] += each.size
     messages = Counter(each.name for each in links[link])
-    return LinkLoad(link, sizes.total() / length_s / bandwidth, dict(sizes.most_common()), messages)
+    name = link.name.replace(">", " to ")
+    return LinkLoad(name, sizes.total() / length_s / link.rate, dict(sizes.most_common()), messages)

@@ -119,7 +119,7 @@ def follow(trial: Trial) -> Followed:
         shed=requests.shed,
         elections=elected,
         held_up=held_up,
-        link=busiest_link(of_the_load, trial.network.bandwidth, seconds(requests.end)),
+        link=busiest_link(of_the_load, world.pipes, seconds(requests.end)),
     )
 
 

@@ -69,7 +69,7 @@ class LinkLoad:
     """What the load of one trial gave a link.
 
     Attributes:
-        link: its two ends.
+        link: its two ends, or a card.
         share: of its bandwidth. Above 1, its queue grows.
         sizes, messages: the bytes and the number of each type of message, the most bytes first.
     """

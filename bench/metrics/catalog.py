@@ -312,15 +312,27 @@ _OPTIONAL = (
     Metric(MEAN_IN_DOUBT, "mean time in doubt", SECONDS, "Commit protocols: the mean of those times."),
     Metric(
         "busiest_cpu_per_operation_s", "CPU per operation, busiest server", SECONDS,
-        "Live: the busiest server's CPU time during the load, per acknowledged request.",
-        runtime="ray",
+        "The busiest server's CPU time during the load, per acknowledged request. The simulator's follows from its "
+        "service times.",
     ),
     Metric(
         "total_cpu_per_operation_s", "CPU per operation, all servers", SECONDS,
-        "Live: the CPU time of all servers during the load, per acknowledged request.",
-        runtime="ray",
+        "The CPU time of all servers during the load, per acknowledged request.",
     ),
-    Metric("busiest_cpu_share", "busiest server's share of CPU", SHARE, "Live: the ratio of these two.", runtime="ray"),
+    Metric("busiest_cpu_share", "busiest server's share of CPU", SHARE, "The ratio of these two."),
+    Metric(
+        "load.bytes", "bytes between servers", NUMBER,
+        "The bytes that servers sent each other during the load. The simulator estimates them if a byte costs CPU "
+        "time, as it does by default. Of real servers, only a proxy or a private network counts them.",
+    ),
+    Metric(
+        "bytes_between_regions", "bytes between regions", NUMBER,
+        "The bytes that servers and clients sent to another region during the load, in all directions together. Those "
+        "that still waited for bandwidth at its end are left out.",
+    ),
+    Metric(
+        "bytes_between_regions_per_s", "bytes per second between regions", NUMBER, "The same, per second of the load.",
+    ),
     Metric(
         "held_up_s", "held up", SECONDS,
         "Live: the longest delay that the machines caused. That is a request or a timer that was late, a garbage "

@@ -19,6 +19,7 @@ from ..workload.loads import writes_of
 from .catalog import MOVED
 from .catch_up import catch_up
 from .commits import commit_metrics
+from .costs import traffic
 from .detection import lives, quality
 from .elections import needless_elections
 from .fault_phases import served_share
@@ -62,6 +63,7 @@ def measure(trial: Trial, record: RunRecord, family: Family, requests: Requests)
         found |= commit_metrics(record.emitted, crashes, start, end, record.run_end)
     found |= catch_up(trial, record, end)
     found |= cpu_times(record.costs)
+    found |= traffic(record.links, record.load_end, complete=not record.server_links)
     return {name: float(value) for name, value in found.items()}
 
 
@@ -135,7 +137,7 @@ def _fast_path(marks: Sequence[Mark]) -> dict[str, float]:
 
 
 def cpu_times(costs: Mapping[str, NodeCost]) -> dict[str, float]:
-    """CPU time per acknowledged operation at the busiest server and at all servers, over the whole of a live load."""
+    """CPU time per acknowledged operation at the busiest server and at all servers, over the whole load."""
     times = [cost.cpu_per_operation_s for cost in costs.values() if cost.cpu_per_operation_s]
     if not times:
         return {}

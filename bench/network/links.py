@@ -22,9 +22,10 @@ from .fit_notes import Known, known_of
 from .latency import Empirical
 from .losses import Losses, is_about_loss, losses_in, sent_in, zero_is_loss
 from .quantities import unit_in_title, unit_of, words
+from .rates import bandwidths_in
 from .round_trips import MOST_DELAYS
 from .spread import DEVIATION, MEAN, MEDIAN, Statistic, Statistics, in_order, statistic_in, usable
-from .tables import ONE_WAY, Table, ends_of, has_unit, is_lost, total_in, was_lost, ways
+from .tables import ONE_WAY, Table, ends_of, has_unit, is_bandwidth, is_lost, total_in, was_lost, ways
 from .traces import (
     LONGEST_TRACE,
     MOST_SAMPLES,
@@ -71,6 +72,7 @@ class Measured:
         summaries: of a table that has no single pings, what it says about each pair.
         notes: sentences about what was taken from the file, and what was not.
         known: what was measured of each pair that has ``delays``.
+        bandwidths: the bytes per second of the directed pairs that have a limit.
     """
 
     names: tuple[str, ...]
@@ -81,6 +83,7 @@ class Measured:
     summaries: dict[Pair, Summary] = field(default_factory=dict)
     notes: list[str] = field(default_factory=list)
     known: dict[Pair, Known] = field(default_factory=dict)
+    bandwidths: dict[Pair, float] = field(default_factory=dict)
 
 
 def is_log(table: Table) -> bool:
@@ -136,7 +139,9 @@ def read_links(table: Table, ends: tuple[int, int], order: str = "time") -> Meas
     lossy = sorted({*losses.places, *(table.statuses() if log else ())})
     if lossy:
         found.notes.append(f"The loss is from {listed([header[at] for at in lossy])}.")
-    found.notes.extend([*filter(None, [losses.assumed]), *table.left_out({*ends, place, *lossy, *used})])
+    bandwidths, limits = bandwidths_in(table, pairs)
+    found.bandwidths.update(bandwidths)
+    found.notes.extend([*filter(None, [losses.assumed]), *table.left_out({*ends, place, *lossy, *used, *limits})])
     return found
 
 
@@ -207,7 +212,8 @@ def _of_statistics(rows: _Rows, log: bool) -> tuple[Measured, list[int]]:
     """Rows that each sum up many pings, and the further columns that they used."""
     header = rows.table.header.cells
     typical: Statistic = MEAN if statistic_in(header[rows.place]) == MEAN else MEDIAN
-    places = {name: at for at, title in enumerate(header) if (name := statistic_in(title)) is not None}
+    titles = ((at, title) for at, title in enumerate(header) if not is_bandwidth(title))
+    places = {name: at for at, title in titles if (name := statistic_in(title)) is not None}
     places[typical] = rows.place
     columns = {name: _column(rows, at) for name, at in places.items()} | {typical: rows.values}
     links = rows.links(merged=log)
@@ -296,7 +302,7 @@ def _has_single_pings(table: Table, place: int) -> bool:
 def _round_trips(table: Table, ends: tuple[int, int]) -> int:
     """The place of their column."""
     header = table.header.cells
-    rest = [place for place in range(len(header)) if place not in ends]
+    rest = [place for place in range(len(header)) if place not in ends and not is_bandwidth(header[place])]
     rest = [place for place in rest if not (table.has_times(place) or is_about_loss(header[place]))] or rest
     found = [place for place in rest if ways(header[place])]
     if len(found) > 1:  # beside the round trips, a column "ping" counts them

@@ -28,6 +28,10 @@ Servers and clients each take the regions in turn from the first. ``FILE:London+
 this order; the other pairs may then be missing, and a row of a matrix needs no column. A word that only one label
 has, such as ``us-east-1``, stands for that label.
 
+A column such as ``bandwidth_mbit``, ``Gbps`` or ``bandwidth (MB/s)`` gives the bandwidth from one region to another,
+which all their links share. The other direction has the same, unless it has a row. Within one region it is the
+bandwidth of each link. An empty cell is no limit.
+
 A table of pairs is a log if it repeats a pair and has a column ``time``, or has a pair three times. Each link's delays
 are then fitted to that pair's round trips, and the pair's unanswered pings are its loss. If a
 link has an outage, all links are replayed in their order instead, each with its own outages. Of a log of averages, each
@@ -197,6 +201,7 @@ def _network(path: Path, regions: tuple[str, ...] | None, order: str) -> Network
     rtt = tuple(tuple(_between(path, found, one, other) for other in names) for one in names)
     count = _fitted_count(names)
     logged = tuple(tuple(_delays(found, one, other, count) for other in names) for one in names)
+    rates = tuple(tuple(found.bandwidths.get((one, other), 0.0) for other in names) for one in names)
     return Network(
         regions=Regions(
             names=names,
@@ -204,6 +209,7 @@ def _network(path: Path, regions: tuple[str, ...] | None, order: str) -> Network
             sigma=SIGMA,
             place=tuple(range(len(names))),
             measured=logged if any(map(any, logged)) else None,
+            bandwidth=rates if any(map(any, rates)) else None,
         )
     )
 

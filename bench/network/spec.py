@@ -19,6 +19,8 @@ class Regions(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=T
         place: region index of each node, server order first, then clients; wraps around.
         measured: ``measured[i][j]`` has the one-way delays from i to j that a log recorded, or that were fitted to
             a table. They replace the lognormal ones, unless it is None.
+        bandwidth: ``bandwidth[i][j]`` is the bytes per second that all links from i to j share. On the diagonal it is
+            that of each link within the region. 0 is no limit, and None is none anywhere.
     """
 
     names: tuple[str, ...]
@@ -26,6 +28,12 @@ class Regions(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=T
     sigma: float = 0.0
     place: tuple[int, ...] = ()
     measured: tuple[tuple[Empirical | None, ...], ...] | None = None
+    bandwidth: tuple[tuple[float, ...], ...] | None = None
+
+    def bandwidths(self) -> dict[tuple[str, str], float]:
+        """The bandwidth of each directed pair of regions that has one, by their names."""
+        rows = enumerate(self.bandwidth or ())
+        return {(self.names[i], self.names[j]): rate for i, row in rows for j, rate in enumerate(row) if rate}
 
     def logged(self) -> list[Empirical]:
         """The measured delays of all directed links that have some."""
@@ -48,7 +56,8 @@ class Network(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=T
         loss: probability that a message is lost; where a measured latency has a higher one, that counts.
         duplication: probability that a message arrives twice, the copy with a delay of its own.
         fifo: whether a link keeps the order of sending. Unlike a reliable one, it still loses messages.
-        bandwidth: bytes per second, per link and direction, or 0 for unlimited.
+        bandwidth: bytes per second, per link and direction, or 0 for unlimited. ``--bandwidth`` set it up to release
+            0.6.0, and now sets the servers' cards, ``Trial.bandwidth``.
         regions: where given, decides the latency between nodes instead of ``latency``.
         client_latency: between clients and servers, where it differs from ``latency``.
         by_message: (type of message, delay on top of the link's) for messages of these types (sim): what storing takes

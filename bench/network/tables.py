@@ -51,6 +51,7 @@ _COMMENT = re.compile(r"#(?!\d+$|N/A$|[A-Z/\d]+[!?]$)")
 """A spreadsheet's errors and a region such as ``#2`` are none."""
 _COLOUR = re.compile(r"\x1b\[[\d;]*[A-Za-z]")
 _DELAYS = frozenset(("latency", "latencies", "latenz", "latence", "latencia", "latenza", "delay", "delays"))
+_BANDWIDTHS = frozenset(("bandwidth", "bw", "bitrate", "kbit", "mbit", "gbit", "kbps", "mbps", "gbps"))
 _ASSIGNMENT = re.compile(r"^[ \t]*+(?:export )?[A-Za-z_][\w.-]*+ *+(?:=|: )", re.MULTILINE)
 _CREDENTIAL = re.compile(r"pass(?:w|\b|_)|secret|token\b|masterauth|://[^/\s:]++:[^/\s@]++@", re.IGNORECASE)
 
@@ -350,7 +351,9 @@ def ends_of(table: Table, *, guess: bool = True) -> tuple[int, int] | None:
     if not header or set(table.column(0)) & set(header[1:]):  # a matrix, whose last region may be called us
         return None
     rest = [place for place, name in enumerate(header) if not (ways(name) or unit_of(name) or table.has_times(place))]
-    if guess and len(header) == 3 and rest == [0, 1] and not table.has_times(2):  # region_a, region_b, rtt_ms
+    rest = [place for place in rest if not is_bandwidth(header[place])]
+    width = len(header) - sum(map(is_bandwidth, header))
+    if guess and width == 3 and rest == [0, 1] and not table.has_times(2):  # region_a, region_b, rtt_ms
         return 0, 1
     in_both = set(table.column(rest[0])) & set(table.column(rest[1])) if len(rest) == 2 else ()
     return (rest[0], rest[1]) if any(re.search(r"[^\W\d]", name) for name in in_both) else None
@@ -386,6 +389,11 @@ def ways(name: str) -> int:
     if {"rtt", "rtts", "ping", "pings"} & set(found) or "roundtrip" in joined or joined.startswith("rtt"):
         return ROUND_TRIP
     return ONE_WAY if _DELAYS & set(found) else 0
+
+
+def is_bandwidth(name: str) -> bool:
+    """Whether a column of that name holds bandwidths."""
+    return bool(_BANDWIDTHS & set(words(name)))
 
 
 def has_unit(name: str, cells: Sequence[str]) -> bool:

@@ -12,6 +12,7 @@ import msgspec
 
 from .. import display
 from ..errors import EXIT_HARNESS, EXIT_UNKNOWN, unknown_name, worst_exit
+from ..metrics import costs
 from ..metrics.catalog import CENSORED, LATENCIES, LATENCY_COLUMNS, OPTIONAL, unserved_column
 from ..trial import Result
 from ..trial.capacity import CAPACITY, RATE
@@ -122,6 +123,32 @@ class SweepResult:
         """Each row with the index of its cell; a row of no cell is left out."""
         cells = {_frozen_point(point): at for at, point in enumerate(self.description.points)}
         return [(cells[point], row) for row in self.rows if (point := _frozen_point(row.point)) in cells]
+
+    def node_frame(self) -> pd.DataFrame:
+        """One row per trial and server, with what it spent during the load. What was not measured is missing.
+
+        After the axes, ``runtime``, ``seed`` and ``key``, the columns are ``node``, ``region``, ``leader``
+        (for most of the load), ``cpu_s``, ``core_share`` (of one core), the ``messages`` and ``bytes`` that it sent,
+        and ``syncs``.
+        """
+        return self._frame_of(costs.node_rows, costs.NODE_NAMES, costs.NODE_METRICS)
+
+    def link_frame(self) -> pd.DataFrame:
+        """One row per trial and directed link, with the fields of :class:`bench.trial.LinkCost` after the same."""
+        return self._frame_of(costs.link_rows, costs.LINK_NAMES, costs.LINK_METRICS)
+
+    def _frame_of(
+        self, parts: Callable[[Result], list[dict[str, Any]]], names: Sequence[str], numbers: Sequence[str]
+    ) -> pd.DataFrame:
+        import pandas as pd
+
+        rows = [
+            {**row.point, "runtime": row.result.runtime, "seed": row.result.seed, "key": row.key, **part}
+            for row in self.rows
+            for part in parts(row.result)
+        ]
+        columns = list(dict.fromkeys((*self.axes, "runtime", "seed", "key", *names, *numbers)))
+        return pd.DataFrame(rows, columns=columns).astype(dict.fromkeys(numbers, float))
 
     def frame(self) -> pd.DataFrame:
         """One row a trial: the axes' values (ranges as tuples), then the metrics; times in seconds.

@@ -421,7 +421,7 @@ def closing_line(result: Result, *, short: bool = False) -> Text:
         line = Text("VALID" + (more.partition(":")[0] if short else more), "yellow")
     if result.verdict == "valid" and result.overloaded:
         line.append("; overloaded" if short else f"; {_overloaded(result)}", "yellow")
-    if result.verdict == "unknown" and result.void_cause == "shortfall" and result.overloaded and not short:
+    if result.verdict == "unknown" and result.overloaded and not short and _overloaded(result) not in line.plain:
         line.append(f"; {_overloaded(result)}", "yellow")
     if result.verdict == "valid" and lacked_clients(result):
         line.append(f"; {result.figures[UNSENT]:.1%} of the requests found no free client and were not sent", "yellow")

@@ -17,6 +17,7 @@ from ..runtime.conventions import is_users
 from ..subject import Subject, subject_of
 from ..trial import Trial
 from ..trial.durations import Duration, durations, step_s
+from ..trial.links import limits_of
 from ..trial.mutation import brought
 from ..trial.params import build_configs, server_configs
 from ..trial.timing import work_s
@@ -198,8 +199,8 @@ def _unsaturated_rate(cell: _Cell, trip_s: float) -> float:
         if "keys" in trial.derived_values:  # it may have been given the many keys of another cell
             load = msgspec.structs.replace(load, keys=Workload().keys)
         busy_s = busiest_share(load) * (busy_s + turn_trips * (trip_s + 2 * highest_loss(network) * RESEND_S))
-    if network.bandwidth:
-        busy_s = max(busy_s, trial.nodes * (load.value_bytes + HEADER_BYTES) / network.bandwidth)
+    if narrowest := limits_of(trial).narrowest:
+        busy_s = max(busy_s, trial.nodes * (load.value_bytes + HEADER_BYTES) / narrowest)
     return UTILIZATION / busy_s if busy_s else math.inf
 
 

@@ -217,8 +217,8 @@ class TrialOptions(Layer):
     )
     bandwidth: float | None = option(
         NETWORK, Bandwidth(),
-        "Bytes per second, as in 10MB, or bits, as in 100Mbit, per link and direction; 0 is no limit.",
-        default="0", axis=CONDITION, into="network.bandwidth",
+        "Each server's network card, per direction: bytes per second, as in 10MB, or bits, as in 1Gbit; 0 is no limit.",
+        default="0", axis=CONDITION, into="bandwidth",
     )
     clock_offset: int | None = option(
         NETWORK, Time(), "Wall clocks start within +-TIME (sim).",

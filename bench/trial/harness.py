@@ -122,10 +122,11 @@ class Floor(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class NodeCost(msgspec.Struct, frozen=True, kw_only=True):
-    """What one node spent over the run, and (ray) its cost per acknowledged operation during the load.
+    """What one node spent over the run, and its cost per acknowledged operation during the load.
 
     ``load_cpu`` is the share of one core it used during the load, and ``load_disk`` the share of that time for which
-    its disk synced. None: not measured, or no operation succeeded.
+    its disk synced. ``load_messages``, ``load_bytes`` and ``load_fsyncs`` count what it sent and synced during the
+    load. None: not measured, or no operation succeeded.
     """
 
     cpu_s: float = 0.0
@@ -141,13 +142,55 @@ class NodeCost(msgspec.Struct, frozen=True, kw_only=True):
     fsyncs_per_operation: float | None = None
     fsync_max_s: float = 0.0
     load_disk: float | None = None
+    load_messages: int | None = None
+    load_bytes: int | None = None
+    load_fsyncs: int | None = None
+
+    def with_load(
+        self, cpu: int, disk: int, messages: int, size: int | None, fsyncs: int, operations: int, length: int
+    ) -> NodeCost:
+        """The same with what it spent during a load of ``length`` ns. ``cpu`` and ``disk`` are ns too."""
+
+        def each(amount: float | None) -> float | None:
+            return amount / operations if amount is not None and operations else None
+
+        return msgspec.structs.replace(
+            self,
+            load_cpu=cpu / length,
+            load_disk=min(1.0, disk / length),
+            load_messages=messages,
+            load_bytes=size,
+            load_fsyncs=fsyncs,
+            cpu_per_operation_s=each(cpu / 1e9),
+            messages_per_operation=each(messages),
+            bytes_per_operation=each(size),
+            fsyncs_per_operation=each(fsyncs),
+        )
+
+
+class LinkCost(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
+    """What was sent over one directed link during the load, without what still waited for bandwidth at its end.
+
+    Attributes:
+        source, target: a server, or ``clients`` for all clients of a region. Of more than 32 servers, those of a region
+            count together as ``servers``.
+        source_region, target_region: empty if the network has no regions.
+        messages, bytes: including those that the network then lost. None: not measured.
+    """
+
+    source: str
+    target: str
+    source_region: str = ""
+    target_region: str = ""
+    messages: int | None = None
+    bytes: int | None = None
 
 
 class Busiest(msgspec.Struct, frozen=True, kw_only=True):
     """The busiest resource of one kind.
 
     Attributes:
-        name: a node, a lock, or a directed link such as ``n1>n2``.
+        name: a node, a lock, a card such as ``n1 outbound``, or a directed link such as ``east>west``.
         share: of the load's time for which it was busy. It is above 1 for a link that was given more than it carries.
     """
 

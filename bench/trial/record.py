@@ -17,7 +17,7 @@ from ..history.history import NEVER
 from ..history.spans import MARK, Span
 from ..network.delivered import LinkDelay
 from ..workload.loads import is_write
-from . import Bias, ClockReport, Floor, NodeCost
+from . import Bias, ClockReport, Floor, LinkCost, NodeCost
 
 
 class Mark(msgspec.Struct, frozen=True):
@@ -97,9 +97,9 @@ class RunRecord:
         unproven: (real systems) why the run is at best unknown although no check failed; empty if it is not.
         warnings: see :attr:`bench.trial.Result.warnings`.
         failures: for each reason that clients gave, the ns at which operations ended as ``fail`` or ``info``.
-        links_busy: for each link with a bandwidth, as ``n1>n2``, the ns that it needs to send what the load gave it.
+        links_busy: for each card or link with a bandwidth, the ns that it needs to send what the load gave it.
         links_busy_later: the same for what it was given after the load.
-        server_links, link_delays, untried: see :class:`bench.trial.Result`.
+        links, server_links, link_delays, untried: see :class:`bench.trial.Result`.
         recorded: (ray) returns the recorded messages that are nearest to some moments. Once the run is judged,
             ``recording`` takes its place; see :mod:`.messages`.
     """
@@ -150,6 +150,7 @@ class RunRecord:
     link_delays: dict[str, LinkDelay] = field(default_factory=dict)
     unproven: str = ""
     untried: dict[str, str] = field(default_factory=dict)
+    links: tuple[LinkCost, ...] = ()
 
 
 QUIET = 500_000_000
@@ -184,6 +185,11 @@ def events_of(record: RunRecord) -> Events:
     slack = 0 if record.clock is None else round(record.clock.max_bound_s * 1e9)
     rows.append(Emitted(record.run_end, "", ENDED, msgspec.to_builtins(Ended(quiet, slack))))
     return Events(rows)
+
+
+def acknowledged(history: History, length: int) -> int:
+    """Operations that ended well in the ``length`` ns of the load."""
+    return int(((history.outcome == OK) & (history.completed >= 0) & (history.completed < length)).sum())
 
 
 def spans_of(record: RunRecord) -> list[Span]:

@@ -37,6 +37,7 @@ from .harness import (
     ClockReport,
     Cpus,
     Floor,
+    LinkCost,
     NodeCost,
     Projection,
 )
@@ -78,7 +79,7 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
         stages: the rates and latencies between the changes of the load and of the faults; empty without a change.
         leader_hit: whether the first fault aimed at the leader hit it; None if none was aimed at it.
         unavailable_parts_s: the parts of the outage ``unavailable_s``, which need not be the first; None without one.
-        utilization: the busiest ``link`` with a bandwidth, server with stated ``work``, and ``lock``, if there is any.
+        utilization: the busiest card or ``link`` with a bandwidth, server with stated ``work``, and ``lock``, if any.
         recoveries: what each fault did, in their order.
         fault_phases: throughput and latency before, during and after them; None unless all of them were scheduled.
         steady_s: from the start of the load, before the first fault, until response times were steady (MSER-5); None
@@ -114,6 +115,7 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
         warnings: likely mistakes that did not stop the run: (sim) in a user's protocol, each with its line; settings
             that have no effect on a program or a real system; a program's metrics that were left out; the limit at
             which requests were shed.
+        costs, links: what each server spent, and what each link carried.
         clock: (ray) None if all processes shared the driver's clock.
         timeline: the load in at most 200 steps of at least 100 ms, or in up to 1,000 that show a shorter outage.
         histograms: the operations of ``latency_s``, by kind of operation and by the client's region.
@@ -199,6 +201,7 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
     stated: tuple[str, ...] = ()
     faults: tuple[FaultRecord, ...] = ()
     costs: dict[str, NodeCost] = {}
+    links: tuple[LinkCost, ...] = ()
     clock: ClockReport | None = None
     bias: Bias | None = None
     projection: Projection | None = None

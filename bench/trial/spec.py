@@ -82,7 +82,8 @@ class Trial(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=Tru
         service: (sim) what work costs.
         cpu, fsync: the speed of each server's CPU, and the ns that its sync takes. With None, a sync takes what
             ``service`` says, or what the real disk needs.
-        machines: the servers and regions whose machines differ from those values, or from the network's bandwidth.
+        bandwidth: bytes per second of each server's network card, in each direction; 0 is no limit.
+        machines: the servers and regions whose machines differ from those values.
         clock_offset, clock_drift_ppm: (sim) wall clocks start within +-offset ns; clocks run within +-ppm.
         invariants: (sim) check global state after each turn.
         trace: (sim) record every step, for diagrams; (ray) record spans, see :mod:`bench.history.spans`.
@@ -132,6 +133,7 @@ class Trial(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=Tru
     service: ServiceTimes = ServiceTimes()
     cpu: float = 1.0
     fsync: int | None = None
+    bandwidth: float = 0.0
     machines: tuple[Machine, ...] = ()
     clock_offset: int = 0
     clock_drift_ppm: float = 0.0
@@ -176,12 +178,12 @@ class Trial(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=Tru
         )
 
     def server_machines(self) -> dict[str, Machine]:
-        """The machine of each server. Its ``bandwidth`` is None unless ``machines`` gives it one of its own."""
+        """The machine of each server."""
         return of_servers(self.machines, self.network, self.nodes, self._common_machine)
 
     @property
     def _common_machine(self) -> Machine:
-        return Machine(of="", cpu=self.cpu, fsync=self.fsync)
+        return Machine(of="", cpu=self.cpu, fsync=self.fsync, bandwidth=self.bandwidth or None)
 
     @property
     def speeds(self) -> dict[str, float]:

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 
 from ...results.grid import UNUSED, axis_title, show
-from ...summary import Group, Measure, clients
+from ...summary import Group, Measure, clients, costs
 from ...summary.cells import LOADS, point_text, split_by
 from ...units import listed, plural
 from ..tables import model
@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 
 LINE, BAR, HEAT, CDF, TIME = KINDS = ("line", "bar", "heat", "cdf", "time")
 RUNTIME, PROTOCOL = "runtime", "protocol"
-OBVIOUS = (PROTOCOL, RUNTIME, *clients.PARTS)
+OBVIOUS = (PROTOCOL, RUNTIME, *clients.PARTS, *costs.PARTS)
 """Axes whose values speak for themselves."""
 MOST_LINES, MOST_PANELS = 8, 6
 MOST_SEARCHES = 3

@@ -14,7 +14,7 @@ from ...results.columns import extra
 from ...results.grid import override, show
 from ...results.result import SweepResult
 from ...results.spelling import meaning
-from ...summary import Group, Measure, clients, summarize
+from ...summary import Group, Measure, clients, costs, summarize
 from ...summary.goals import Goal
 from ...summary.metrics import column_of, short_names
 from ...trial.capacity import RATE
@@ -24,6 +24,9 @@ from .courses import timeline_of, typical
 from .means import MEAN, STATISTICS, averaged
 from .plot import BAR, CDF, HEAT, KINDS, LINE, PROTOCOL, RUNTIME, TIME, Plot, distinct, varying, with_runtime
 from .styling import Styling, styled
+
+DEFAULT_COST = {costs.NODE: "cpu_s", costs.LINK: "bytes"}
+COST_TITLES = {"cpu_s": "CPU time", "core_share": "CPU, of one core", "bytes": "bytes sent"}
 
 
 @dataclass(frozen=True)
@@ -102,6 +105,8 @@ def _planned(result: SweepResult, request: Request) -> Plot:
     if len({x, *by} - {""}) < len(by) + bool(x):
         raise UsageError(f"--x and --by name the same axis twice: {listed([name for name in (x, *by) if name])}")
     parts = [axis for axis in clients.PARTS if axis in (x, *by, *where) and axis not in cells[0].point]
+    if spenders := [axis for axis in costs.PARTS if axis in (x, *by, *where) and axis not in cells[0].point]:
+        return _cost_plot(request, cells, [*spenders, *parts], x, by, where, goal)
     kind = request.kind or _kind(request, parts)
     if not (kind or request.y or request.statistic or probes or parts) and defaults.has_surge(cells):
         kind = TIME
@@ -135,6 +140,36 @@ def _planned(result: SweepResult, request: Request) -> Plot:
     return defaults.as_searches(plot, result) if probes and plot.kind == LINE and plot.x == RATE else plot
 
 
+def _cost_plot(
+    request: Request,
+    cells: list[Group],
+    parts: Sequence[str],
+    x: str,
+    by: Sequence[str],
+    where: Mapping[str, list[Any]],
+    goal: Goal,
+) -> Plot:
+    """What each server spent, or what each link carried."""
+    axis, *others = parts
+    if others:
+        raise UsageError(f"the numbers of a {axis} cannot be split by {others[0]}: leave one of the two out")
+    if request.kind not in ("", BAR, LINE) or request.step or (request.x and not x):
+        raise UsageError(f"the numbers of a {axis} are totals of the load: plot them as bars or lines over an axis")
+    known = {name.removesuffix("_s"): name for name in costs.METRICS[axis]}
+    if unknown := [name for name in request.y if name.removesuffix("_s") not in known]:
+        raise unknown_name(f"metric of a {axis}", unknown[0], known)
+    if not (cells := costs.split_costs(cells, axis)):
+        raise UsageError(f"these trials have no numbers per {axis}: they are of an earlier release, or counted none")
+    cells = _only(cells, where)
+    cells = averaged(cells) if request.statistic == MEAN else cells
+    wanted = [known[name.removesuffix("_s")] for name in request.y] or [DEFAULT_COST[axis]]
+    if missing := [name for name in wanted if name not in _own_columns(cells)]:
+        raise UsageError(f"no trial measured {missing[0]} per {axis}, so there is nothing to plot")
+    y = [replace(_metric(name, cells, (), goal), title=COST_TITLES.get(name, name)) for name in wanted]
+    plot = _lines(cells, y, x, None, by)
+    return replace(plot, kind=request.kind or (BAR if plot.named_x else LINE))
+
+
 def _probes(result: SweepResult, request: Request) -> list[Group]:
     """The probes of a search for capacity, where the request is about the load and not about the cells' capacities."""
     about_load = not {RATE, "throughput", THROUGHPUT}.isdisjoint({request.x, *request.by, *request.where})
@@ -153,7 +188,7 @@ def _kind(request: Request, parts: Sequence[str]) -> str:
 
 def _axis(name: str, cells: Sequence[Group], result: SweepResult, flag: str = "--by", or_metric: bool = False) -> str:
     """The axis of that name, whose unit may be left out; empty for a metric where one may be given."""
-    axes = [*cells[0].point, *clients.PARTS]
+    axes = [*cells[0].point, *clients.PARTS, *costs.PARTS]
     if not name or (found := next((axis for axis in (name, f"{name}_s") if axis in axes), "")):
         return name and found
     if constant := next((axis for axis in (name, f"{name}_s") if axis in result.axes), ""):

@@ -135,7 +135,7 @@ def _part_of_a_log(compared: Compared) -> list[str]:
 
 
 def _bandwidth(compared: Compared) -> Iterator[str]:
-    """More peers, or a protocol that sends to more of them, get more bandwidth in total."""
+    """With a limit per link, as earlier releases stored it, more peers get more bandwidth in total."""
     if len({(spec.protocol, spec.nodes) for spec in compared.specs if spec.network.bandwidth}) > 1:
         yield (
             "The bandwidth is limited per link, and not per network card, so these trials do not show what it costs "

@@ -125,7 +125,18 @@ def network_parts(trial: Trial) -> list[str]:
     parts += [f"duplication {network.duplication:.2%}"] * bool(network.duplication)
     parts += ["reliable links"] if network.reliable else ["links keep order"] * network.fifo
     parts += [f"{number_text(network.bandwidth)} bytes/s per link"] * bool(network.bandwidth)
+    parts += [f"{_bits_text(trial.bandwidth)} per server's card"] * bool(trial.bandwidth)
+    between = {} if network.regions is None else network.regions.bandwidths()
+    if rates := [rate for (here, there), rate in between.items() if here != there]:
+        ends = dict.fromkeys(map(_bits_text, (min(rates), max(rates))))
+        parts.append(f"{' to '.join(ends)} between regions")
     return parts
+
+
+def _bits_text(bytes_per_s: float) -> str:
+    bits = 8 * bytes_per_s
+    factor, prefix = next((each for each in ((1e9, "G"), (1e6, "M"), (1e3, "k")) if bits >= each[0]), (1, ""))
+    return f"{bits / factor:.3g} {prefix}bit/s"
 
 
 def _placement(trial: Trial) -> str:

@@ -114,7 +114,7 @@ def _resources(trial: Result) -> Iterator[str]:
         if cost.load_cpu is not None and cost.load_cpu > SATURATED:
             yield f"{node} used {cost.load_cpu:.0%} of a core."
     if (link := trial.utilization.get(LINK)) is not None and link.share > SATURATED:
-        yield f"The traffic on the link {link.name} was {link.share:.0%} of its bandwidth."
+        yield f"The traffic of {link.name} was {link.share:.0%} of its bandwidth."
     sync_s, slowest = max(((cost.fsync_p99_s, node) for node, cost in trial.costs.items()), default=(0.0, ""))
     if trial.latency_s.p99 and sync_s > trial.latency_s.p99 / 2:
         yield f"The p99 of a sync on {slowest} was {seconds_text(sync_s)}."

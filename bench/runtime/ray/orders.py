@@ -196,13 +196,17 @@ class SavedFile(msgspec.Struct, frozen=True):
 
 
 class LoadCost(msgspec.Struct, frozen=True):
-    """Costs of one node during the load, over all its lives: CPU time, messages and bytes sent, syncs; times in ns."""
+    """Costs of one node during the load, over all its lives: CPU time, messages and bytes sent, syncs; times in ns.
+
+    ``links`` has (the number of an end, messages, bytes) for each end to which it sent; see :mod:`bench.trial.links`.
+    """
 
     cpu: int
     messages: int
     bytes: int
     fsyncs: int
     sync_time: int = 0
+    links: tuple[tuple[int, int, int], ...] = ()
 
 
 class ProgramReport(msgspec.Struct, frozen=True):
@@ -222,7 +226,7 @@ class NodeReport(msgspec.Struct, frozen=True):
         crashes: handlers that raised, in words.
         turns, to_servers, to_clients, frames, bytes_sent, fsyncs: counts; dropped: messages that the runtime or an
             injected fault lost on the way to it or from it; overflowed: those of them that did not fit into a buffer.
-        cpu: ns of CPU time (a share of the process where several nodes live in it).
+        cpu: ns of CPU time (where several nodes live in a process, see :mod:`.node.cpu`).
         sync_times: ns that syncs of the last life took, a sample; ``longest_sync`` the worst.
         load: its costs during the load; None if it was never told of one.
         cut_by: the numbers of the faults that have cut a message from it or to it.
@@ -259,7 +263,7 @@ class HostReport(msgspec.Struct, frozen=True):
         machine: measurements of its machine during the load.
         notes: the files with its nodes' marks and events, each a :class:`MarkNote` with a CLOCK_MONOTONIC time.
         messages: what each of its incarnations has recorded; ``recording``: what that cost the last one in the load.
-        links_busy: as in a run's record, of the links that end here; empty if the process missed the load's start.
+        links_busy: as in a run's record, the part of this process; empty if it missed the load's start.
         links_busy_later: likewise.
         delays: of the ordered links that end here; see :mod:`bench.network.delivered`.
     """

@@ -6,6 +6,7 @@ from collections.abc import Callable
 from random import Random
 from typing import TYPE_CHECKING, Any
 
+from ...network.bandwidth import Pipe
 from ...network.delivered import Tally
 from ...network.latency import Constant, Latency, loss_of, sampler
 from ...network.ordering import Order, Path
@@ -35,7 +36,9 @@ class Link:
         replay: of the measured trace that says the delay, by the time of sending.
         watched: its messages are traced or go through the codec.
         sent: messages handed to the link.
-        busy: ns that it takes to send them at its bandwidth.
+        bytes: their size, where the world charges for bytes.
+        leaving, arriving: the pipes that limit its bandwidth, at either end. ``limited``: whether it has any.
+        late, late_bytes: the messages that the pipes at the sender's end had not sent when the load ended.
         shared: by all servers that have none of their own to this target.
     """
 
@@ -43,17 +46,20 @@ class Link:
         "_duplication",
         "_loss",
         "_rng",
-        "bandwidth",
+        "arriving",
         "between_servers",
-        "busy",
         "by_message",
+        "bytes",
         "constant",
         "cuts",
         "direct",
         "draw",
         "duplication",
         "extra",
-        "free_at",
+        "late",
+        "late_bytes",
+        "leaving",
+        "limited",
         "loss",
         "lossy",
         "omitted",
@@ -80,6 +86,8 @@ class Link:
         watched: bool = False,
         replay: Replay | None = None,
         tally: Tally | None = None,
+        leaving: tuple[Pipe, ...] = (),
+        arriving: tuple[Pipe, ...] = (),
     ) -> None:
         """``rng`` may be a seed: a source costs 2.5 kB, and of a million links without chance none needs one."""
         self.target = target
@@ -97,14 +105,14 @@ class Link:
         self.path = Path(latency, self.rng, replay, self.tally) if network.reliable or network.fifo else None
         self.order = None if self.path is None or network.reliable else Order(self.path)
         self.stream: Stream[tuple[int, str, Any]] | None = None
-        self.bandwidth = network.bandwidth
-        self.free_at = self.busy = 0
-        self.sent = 0
+        self.leaving, self.arriving = leaving, arriving
+        self.limited = bool(leaving or arriving)
+        self.sent = self.bytes = self.late = self.late_bytes = 0
         self.shared = False
         self.between_servers = between_servers
         self.watched = watched
         self.by_message = {name: sampler(delay, self.rng) for name, delay in network.by_message}
-        self.simple = not (self.bandwidth or watched or replay is not None or network.reliable)
+        self.simple = not (self.limited or watched or replay is not None or network.reliable)
         self.direct = self.simple and not self.by_message
         self.settle()
 
@@ -136,27 +144,23 @@ class Link:
         if loss or duplication:
             self.random = self.rng.random
 
-    def arrivals(self, leave: int, size: int) -> tuple[int, ...]:
-        """When copies of a message of ``size`` bytes that leaves at ``leave`` arrive: none, one or two times, ns."""
+    def arrivals(self, leave: int, queued: Callable[[], int] | None = None) -> tuple[int, ...]:
+        """When copies of a message that leaves at ``leave`` arrive: none, one or two times, ns.
+
+        ``queued`` puts it into the link's pipes unless it is lost, and returns when it has left them.
+        """
         if self.cuts:
             return ()
         if self.loss and self.random() < self.loss:
             return ()
         if self.replay is not None and self.replay.lost(leave):
             return ()
-        if self.bandwidth:
-            leave = self.queued(leave, size)
+        if queued is not None:
+            leave = queued()
         first = self.arrive(leave)
         if self.duplication and self.random() < self.duplication:
             return first, self.arrive(leave)
         return (first,)
-
-    def queued(self, leave: int, size: int) -> int:
-        """When a message has left a link with a bandwidth, which sends one after the other. The delay comes on top."""
-        takes = int(size * 1e9 / self.bandwidth)
-        self.busy += takes
-        self.free_at = max(leave, self.free_at) + takes
-        return self.free_at
 
     def arrive(self, leave: int) -> int:
         """When one copy arrives that is not lost."""

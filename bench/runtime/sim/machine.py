@@ -30,7 +30,7 @@ class Machine:
     disk_busy: ns that its syncs have taken.
     inbox: what arrived while it was busy; all of it is the next batch.
     scheduled: whether a WORK event for it is in the heap.
-    sent: messages over links that it shares with others.
+    sent, bytes: messages over links that it shares with others, and their size.
     lie: rewrites what leaves, while a fault makes this node a liar.
     speed, fsync: of its CPU, and ns per sync if that is not the world's. Faults come on top of both.
     slow: factor on CPU time. stall: ns to stand still after the next batch, before its effects leave.
@@ -42,6 +42,7 @@ class Machine:
     __slots__ = (
         "armed",
         "busy_until",
+        "bytes",
         "clock",
         "crashes",
         "deadlines",
@@ -103,7 +104,7 @@ class Machine:
         self.deadlines: dict[TimerId, int] = {}
         self.armed: dict[TimerId, int] = {}
         self.links: dict[str, Link] = {}
-        self.sent = 0
+        self.sent = self.bytes = 0
         self.torn = 0
         self.crashes = 0
         self.down_for_good = False

@@ -1,9 +1,8 @@
-"""From a simulated trial that is over to its record: times from the start of the load, verdicts, messages, costs."""
+"""From a simulated trial that is over to its record: times from the start of the load, verdicts, messages."""
 
 from __future__ import annotations
 
 from collections import Counter
-from dataclasses import dataclass, field
 from operator import attrgetter
 from typing import TYPE_CHECKING
 
@@ -14,54 +13,15 @@ from ...faults.load import with_load_changes
 from ...faults.spec import FaultRecord
 from ...history.emitted import Emitted, described
 from ...network.delivered import link_delays
-from ...trial import NodeCost
-from ...trial.record import Mark, RunRecord, TraceEvent
+from ...trial.links import ends_of
+from ...trial.record import Mark, RunRecord, TraceEvent, acknowledged
 from ..phases import handler_verdict, liveness_verdict
+from .costs import links_of, node_costs, spent_so_far
 from .machine import NEVER
 
 if TYPE_CHECKING:
     from .run import Simulation
     from .world import World
-
-
-@dataclass(frozen=True)
-class Spent:
-    """Messages between servers, messages from or to clients, and each server's messages and syncs."""
-
-    server: int = 0
-    client: int = 0
-    sent: Counter[str] = field(default_factory=Counter)
-    fsyncs: Counter[str] = field(default_factory=Counter)
-
-
-def spent_so_far(world: World) -> Spent:
-    """What was spent since the servers booted."""
-    sent = {each.name: each.sent + sum(link.sent for link in each.links.values()) for each in world.servers}
-    fsyncs = {each.name: each.disk.fsyncs for each in world.servers}
-    return Spent(*messages_so_far(world), Counter(sent), Counter(fsyncs))
-
-
-@dataclass(frozen=True)
-class Busy:
-    """The ns of work of each server's CPU and disk, and of each link that has a bandwidth."""
-
-    cpu: Counter[str]
-    disk: Counter[str]
-    links: Counter[str]
-
-    def since(self, before: Busy) -> Busy:
-        """What was added after an earlier reading."""
-        return Busy(self.cpu - before.cpu, self.disk - before.disk, self.links - before.links)
-
-
-def busy_so_far(world: World) -> Busy:
-    """The work since the servers booted."""
-    senders = world.machines.values() if world.network.bandwidth else ()
-    return Busy(
-        Counter({each.name: each.worked for each in world.servers}),
-        Counter({each.name: each.disk_busy for each in world.servers}),
-        Counter({f"{each.name}>{target}": link.busy for each in senders for target, link in each.links.items()}),
-    )
 
 
 def record_of(run: Simulation, load_end: int, dead: str, equal: Verdict | None, took: float) -> RunRecord:
@@ -92,8 +52,9 @@ def record_of(run: Simulation, load_end: int, dead: str, equal: Verdict | None, 
     marks = [Mark(mark.at - start, mark.node, mark.name, mark.fields) for mark in world.marks]
     spent, before = spent_so_far(world), run.preloading
     busy = run.busy if load_end else None
+    history = run.load.history()
     return RunRecord(
-        history=run.load.history(),
+        history=history,
         marks=marks,
         emitted=_emitted(world, start) if world.emitted else [],
         faults=with_load_changes(
@@ -121,33 +82,16 @@ def record_of(run: Simulation, load_end: int, dead: str, equal: Verdict | None, 
             TraceEvent(each.at - start, each.kind, each.node, each.peer, each.what, each.id, each.detail)
             for each in sorted(world.trace, key=lambda each: each.at)
         ],
-        costs={
-            machine.name: NodeCost(
-                messages_sent=spent.sent[machine.name] - before.sent[machine.name],
-                fsyncs=spent.fsyncs[machine.name] - before.fsyncs[machine.name],
-                load_cpu=min(1.0, busy.cpu[machine.name] / load_end) if busy else None,
-                load_disk=min(1.0, busy.disk[machine.name] / load_end) if busy else None,
-            )
-            for machine in world.servers
-        },
+        costs=node_costs(world, spent, before, busy, acknowledged(history, load_end), load_end),
+        links=links_of(world, busy, ends_of(run.trial, run.services)) if busy else (),
         links_busy=dict(busy.links) if busy else {},
-        links_busy_later=dict(busy_so_far(world).links - run.links_at_load_end) if busy else {},
+        links_busy_later=dict(world.pipes.busy() - run.links_at_load_end) if busy else {},
         link_delays=link_delays([world.tallies.samples()]),
         figures=figures,
         discarded=next((each.discarded() for each in world.invariants if hasattr(each, "discarded")), None),
         warnings=tuple(run.checking.warnings.values()),
         took_s=took,
     )
-
-
-def messages_so_far(world: World) -> tuple[int, int]:
-    """How many were sent between servers, and how many from or to clients."""
-    links = [
-        link for machine in world.machines.values() for link in machine.links.values() if link.target is not machine
-    ]
-    links += world.common.values()
-    between = sum(link.sent for link in links if link.between_servers)
-    return between, sum(link.sent for link in links) - between
 
 
 def _emitted(world: World, start: int) -> list[Emitted]:

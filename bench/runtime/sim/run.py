@@ -15,7 +15,7 @@ from typing import Any
 import msgspec
 
 from protocols.events import UNDER_WAY, Pending
-from protocols.family import Family
+from protocols.family import RESOURCE, Family
 from protocols.node import Fail, Info, Node, Ok, Outcome
 
 from ...checkers.verdict import Verdict, inapplicable
@@ -29,6 +29,7 @@ from ...metrics.overload import overloaded
 from ...trial import Trial
 from ...trial.in_flight import in_flight
 from ...trial.leader_region import place_leader
+from ...trial.links import limits_of
 from ...trial.params import own_configs
 from ...trial.record import QUIET, RunRecord
 from ...trial.repairs import repair_time
@@ -44,9 +45,10 @@ from ..preloading import Meter, preload
 from ..readback import comes_first, read_back
 from .checked import CheckedEngine, Checking
 from .converging import converge, never_catches_up
+from .costs import Busy, Spent, busy_so_far, messages_so_far, spent_so_far
 from .faults import Injector
 from .machine import Machine
-from .recording import Busy, Spent, busy_so_far, messages_so_far, record_of, spent_so_far
+from .recording import record_of
 from .world import World
 
 
@@ -104,6 +106,8 @@ class Simulation:
         if family.resource is not None:
             self.world.add_resource(make(family.resource, server_config))
         self._equip_servers()
+        self.services = () if family.resource is None else (RESOURCE,)
+        self.world.limit(limits_of(trial, self.services))
         self.world.expect(trial.workload.value_bytes, trial.nodes)
         for machine in self.world.machines.values():
             machine.clock.offset, machine.clock.rate = next(clocks)
@@ -161,6 +165,7 @@ class Simulation:
             for fault in admitted(drawn, self.family.excludes):
                 self.injector.schedule(_shifted(fault, start))
         world.weighing = self.family.weighs
+        world.load_ends = start + trial.duration
         before = busy_so_far(world)
         world.run(start + trial.duration)
         after = busy_so_far(world)

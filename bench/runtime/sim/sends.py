@@ -45,7 +45,7 @@ class SendsWorld(CausalWorld):
 
     def _trace_send(self, source: str, target: str, message: Any, leave: int, numbers: Sequence[int]) -> None:
         name = type(message.message if type(message) is Scoped else message).__name__
-        size = size_of(message) if self.network.bandwidth and source != target else 0
+        size = size_of(message) if self.pipes.of(source, target) else 0
         send = Send(self.now, leave, source, target, name, size, lost=not numbers)
         if size and numbers:
             self.queued.append(send)

@@ -12,6 +12,7 @@ import msgspec
 from protocols.family import Invariant
 from protocols.node import Node
 
+from ...network.bandwidth import Limits, Pipes, passed
 from ...network.delivered import Tallies
 from ...network.latency import Constant
 from ...network.ordering import Path
@@ -23,7 +24,7 @@ from ..decoding import MixedDecoder, message_decoder
 from ..sizes import size_of
 from .frames import Frames, fits, requests_within
 from .link import Link
-from .machine import CALL, DELIVER, Machine
+from .machine import CALL, DELIVER, NEVER, Machine
 from .services import Services
 
 _encode = msgspec.msgpack.Encoder().encode
@@ -36,6 +37,8 @@ class Wires(Services):
     """The part of a world that carries messages. Attributes:
 
     network: how links are.
+    pipes: what limits their bandwidth.
+    load_ends: when the trial's load ends, once it has begun.
     replays: of its measured traces.
     dropped: messages that reached nobody.
     room: requests to come before a message could fill more than a frame; below 0, each is looked at.
@@ -49,7 +52,9 @@ class Wires(Services):
         "_uniform",
         "common",
         "dropped",
+        "load_ends",
         "network",
+        "pipes",
         "replays",
         "room",
         "tallies",
@@ -62,6 +67,8 @@ class Wires(Services):
         """``codec``: every message is encoded and decoded on its way, as it is live."""
         super().__init__(seed, invariants, hashing, tracing)
         self.network = network
+        self.pipes = Pipes(Limits(per_link=network.bandwidth))
+        self.load_ends = NEVER
         self.replays = Replays(network, seed)
         self.dropped = 0
         self.tallies = Tallies()
@@ -77,6 +84,11 @@ class Wires(Services):
             and not (network.loss or network.duplication or network.fifo or network.bandwidth or network.by_message)
             and not (network.reliable or self.watching)
         )
+
+    def limit(self, limits: Limits) -> None:
+        """Give cards and links these bandwidths, before any message is sent."""
+        self.pipes = Pipes(limits)
+        self._uniform = self._uniform and not limits
 
     def at(self, time: int, call: Callable[[], None]) -> None:
         """Run ``call`` at virtual time ``time``."""
@@ -130,7 +142,9 @@ class Wires(Services):
             rng = f"{self.seed}/link/{source.name}/{target}"
             replay = self.replays.of(latency) if self.replays else None
             tally = self.tallies.of(between_servers=between)
-            link = source.links[target] = Link(to, latency, network, rng, between, self.watching, replay, tally)
+            ends = (self.pipes.leaving, self.pipes.arriving) if self.pipes.limits else ()
+            pipes = (end(source.name, target) for end in ends)
+            link = source.links[target] = Link(to, latency, network, rng, between, self.watching, replay, tally, *pipes)
             if link.path is not None and link.order is None:
                 back = partial(self._path_back, source, to)
                 link.stream = Stream(link.path, back, self.at, partial(self._streamed, to))
@@ -150,14 +164,14 @@ class Wires(Services):
         slower = link.by_message.get(name)
         begin = leave if slower is None else leave + slower()
         if link.path is None or link.stream is None:
-            times = link.arrivals(begin, size_of(message) if link.bandwidth else 0)
+            times = link.arrivals(begin, partial(self._queued, link, begin, message) if link.limited else None)
         elif link.path.cut or (link.loss and link.random() < link.loss):
             times = ()
         else:
             number = next(self._sequence)
             if self.trace is not None:
                 self._trace_send(source, target.name, sent, leave, (number,))
-            begin = link.queued(begin, size_of(message)) if link.bandwidth else begin
+            begin = self._queued(link, begin, message) if link.limited else begin
             link.stream.send(begin, (number, source, message))
             return
         numbers = [next(self._sequence) for _ in times]
@@ -170,6 +184,28 @@ class Wires(Services):
             number = next(self._sequence)
             self.note("send", source, target.name, name, number, message, leave)
             self.note("drop", target.name, source, name, number, None, leave)
+
+    def _queued(self, link: Link, leave: int, message: Any) -> int:
+        """Put a message into the pipes of its link, and return when it has left them."""
+        size = size_of(message)
+        left = passed(link.leaving, leave, size, self.now)
+        if link.leaving and self.now <= self.load_ends < left:
+            link.late += 1
+            link.late_bytes += size
+        return max(left, passed(link.arriving, leave, size, self.now))
+
+    def weigh(self, machine: Machine, sends: Sequence[tuple[str, Any]]) -> int:
+        """Add the size of each of these messages to its link, and return their sum in bytes."""
+        links, total = machine.links, 0
+        for to, message in sends:
+            size = size_of(message)
+            total += size
+            if (link := links.get(to)) is not None:
+                link.bytes += size
+            elif (link := self.link_for(machine, to)) is not None:
+                link.bytes += size
+                machine.bytes += size * link.shared
+        return total
 
     def _under_way(self, arrival: int, number: int, target: Machine, source: str, message: Any) -> None:
         heappush(self._heap, (arrival, number, DELIVER, target, source, message))

@@ -19,7 +19,6 @@ from protocols.node import Outcome
 from ...network.spec import Network
 from ...trial import ServiceTimes
 from ..engine import Engine
-from ..sizes import size_of
 from .disk import SimDisk
 from .effects import Effects
 from .machine import (
@@ -285,7 +284,7 @@ class World(Effects):
         """When the machine's CPU will have finished its present batch, ``work`` ns more, and these sends."""
         cost = work + len(sends) * self._per_message
         if self._per_byte and sends:
-            cost += int(self._per_byte * sum(size_of(message) for _, message in sends))
+            cost += int(self._per_byte * self.weigh(machine, sends))
         if machine.slow != 1.0:
             cost = int(cost * machine.slow)
         machine.worked += cost

@@ -5,6 +5,7 @@ Elsewhere there is none, because it would cost throughput.
 
 from __future__ import annotations
 
+import dataclasses
 from collections.abc import Sequence
 from functools import partial
 from random import Random
@@ -15,11 +16,13 @@ from ...errors import UsageError, unknown_name
 from ...faults.notation import format_fault
 from ...faults.spec import Action, AnyFault, ClockJump, Crash, Pause, RollingRestart, SlowDisk
 from ...faults.targets import check_target
+from ...network.bandwidth import Limits
 from ...network.latency import Constant, Latency, sampler
 from ...network.spec import latency_between
 from ...runtime.ray.machine.alarm import Alarm
 from ...trial import Trial
 from ...trial.harness import DIRECT, PRIVATE_NETWORK, PROXY
+from ...trial.links import limits_of, regions_by_node
 from ..declared.description import Description
 from ..declared.layout import Layout
 from ..processes import namespaces
@@ -192,7 +195,7 @@ def between(
             "private network across machines (private_network): leave --address out"
         )
     links, front = can.member_links or can.packet_links, can.client_links
-    others = [name for name in ("loss", "bandwidth") if getattr(trial.network, name)]
+    others = [name for name, given in (("loss", trial.network.loss), ("bandwidth", limits_of(trial))) if given]
     members, clients = _slowed(trial, clients=False), _slowed(trial, clients=True)
     given = " and ".join(others) or "latency"
     if members and not (can.spans_privately if far else links):
@@ -253,7 +256,7 @@ def hinders_members(trial: Trial, faults: Sequence[Possible]) -> bool:
 
 def _slowed(trial: Trial, *, clients: bool) -> bool:
     """Whether its network holds up the links between members, or those between members and clients."""
-    limited = bool(trial.network.loss or trial.network.bandwidth)
+    limited = bool(trial.network.loss or limits_of(trial))
     return any(limited or latency != Constant(0) for latency in _latencies(trial, clients=clients))
 
 
@@ -292,7 +295,19 @@ def latency_of(trial: Trial, layout: Layout, pair: Pair) -> Latency:
     return latency_between(trial.network, place(source), place(target), is_client(source) or is_client(target))
 
 
+def regions_among(trial: Trial, layout: Layout) -> dict[str, str]:
+    """The region of each member and client. Hosts take the servers' regions, and their members are in theirs."""
+    regions = regions_by_node(trial)
+    return regions | {name: regions[f"n{layout.hosts.index(layout.host_of(name)) + 1}"] for name in layout.seats}
+
+
+def limits_among(trial: Trial, layout: Layout) -> Limits:
+    """The bandwidths of a trial whose members share the card of their host."""
+    hosts = {name: layout.host_of(name) for name in layout.seats}
+    return dataclasses.replace(limits_of(trial), regions=regions_among(trial, layout), hosts=hosts)
+
+
 def proxy(trial: Trial, alarm: Alarm, layout: Layout, spanned: Machines | None = None) -> Links:
     """The links of a trial, each as slow as its network has it; ``spanned``: the machines, if it spans them."""
-    given = alarm, partial(latency_of, trial, layout), trial.seed, trial.network
+    given = alarm, partial(latency_of, trial, layout), trial.seed, trial.network, limits_among(trial, layout)
     return Links(*given) if spanned is None else SpanningLinks(*given, spanned)

@@ -5,19 +5,26 @@ from __future__ import annotations
 import asyncio
 from collections import Counter
 from collections.abc import Callable
+from contextlib import suppress
 
+from ...errors import HarnessError
 from ...network.delivered import LinkDelay, link_delays
 from ...runtime.ray.driver.measured import quantile
 from ...runtime.ray.machine.alarm import Alarm
-from ...trial import Trial
+from ...runtime.ray.machine.hostclock import monotonic_ns
+from ...trial import LinkCost, Trial
 from ...trial.harness import RelayBias
+from ...trial.links import End, ends_of, limits_of, link_costs
 from ..declared.layout import Layout
 from ..processes.machines import Machines
 from ..proxy.links import Pair
 from ..proxy.peers import Report
 from ..proxy.pulse import Pulse
-from .between import Between, proxy
+from .between import Between, proxy, regions_among
 from .linkfaults import Troubles, cuts_of
+
+SHARE_S = 0.025
+"""Seconds between two rounds in which the proxy and the relays learn how much bandwidth the others have used."""
 
 
 class TrialNetwork:
@@ -25,7 +32,8 @@ class TrialNetwork:
 
     Attributes:
         proxy: None if the trial needs none.
-        busy: what the load added to :meth:`..proxy.links.Links.busy`.
+        links: the bytes that arrived during the load, on the links that pass the proxy or a relay.
+        busy: the ns of work that the load gave each card and link with a bandwidth.
         busy_later: the same for the time after the load.
         relays: how each relay fared.
         carried: the links that have carried anything.
@@ -35,6 +43,7 @@ class TrialNetwork:
     def __init__(self, trial: Trial, layout: Layout, between: Between, alarm: Alarm, machines: Machines | None) -> None:
         spanned = machines if between.spans else None
         self.proxy = proxy(trial, alarm, layout, spanned) if between.proxies_members or between.clients else None
+        self.links: tuple[LinkCost, ...] = ()
         self.busy: dict[str, int] = {}
         self.busy_later: dict[str, int] = {}
         self.relays: tuple[RelayBias, ...] = ()
@@ -47,7 +56,12 @@ class TrialNetwork:
         self._before_load: dict[str, Report] = {}
         self._after_load: dict[str, Report] = {}
         self._busy_so_far = Counter[str]()
+        self._bytes_before_load = Counter[Pair]()
         self._last_due = 0
+        regions = regions_among(trial, layout)
+        self._ends = {node: End(end.name, regions[node]) for node, end in ends_of(trial).items()}
+        self._limited = bool(limits_of(trial))
+        self._sharing: asyncio.Task[None] | None = None
 
     async def watch(self) -> None:
         """Begin to measure how late the links are."""
@@ -55,6 +69,22 @@ class TrialNetwork:
             self._pulse.start()
         if self._relayed is not None:
             await asyncio.to_thread(self._relayed.of_all, "relay", "watch")
+            if self._limited:
+                self._sharing = asyncio.create_task(self._share_bandwidth(self._relayed))
+
+    async def _share_bandwidth(self, machines: Machines) -> None:
+        """Keep the queues alike that the proxy and each relay have for the same card, or link between regions."""
+        began = monotonic_ns()
+        with suppress(HarnessError):  # the trial's next order to that machine fails too, and reports it
+            while True:
+                await asyncio.sleep(SHARE_S)
+                reports = await asyncio.to_thread(machines.of_all, "relay", "report_pipes")
+                work = sum(reports.values(), Counter[str]())
+                if self.proxy is not None:
+                    work += self.proxy.pipes.report()
+                    self.proxy.pipes.settle(began, work)
+                began = monotonic_ns()
+                await asyncio.to_thread(machines.of_all, "relay", "settle_pipes", work)
 
     def replay(self, start: int) -> None:
         """Replay measured traces during the load, which begins at ``start``."""
@@ -74,23 +104,32 @@ class TrialNetwork:
         return [] if self._relayed is None else self._relayed.impose(troubles, due)
 
     async def _look(self) -> tuple[dict[str, Report], dict[str, int]]:
-        """The reports of the relays, and what was added to :meth:`..proxy.links.Links.busy` since the last look."""
+        """The reports of the relays, and the ns of work that each card and link was given since the last look."""
         reports = {} if self._relayed is None else await asyncio.to_thread(self._relayed.relays)
-        own = Counter[str]() if self.proxy is None else self.proxy.busy()
+        own = Counter[str]() if self.proxy is None else self.proxy.pipes.busy()
         before, self._busy_so_far = self._busy_so_far, sum((each.busy for each in reports.values()), own)
         return reports, dict(self._busy_so_far - before)
+
+    def _bytes(self, reports: dict[str, Report]) -> Counter[Pair]:
+        own = Counter[Pair]() if self.proxy is None else self.proxy.bytes.copy()
+        return sum((each.bytes for each in reports.values()), own)
 
     async def before_load(self) -> None:
         """Note what has been used so far."""
         self._before_load, _ = await self._look()
+        self._bytes_before_load = self._bytes(self._before_load)
 
     async def after_load(self) -> None:
         """Note what the load has used."""
         self._pulse.stop()
         self._after_load, self.busy = await self._look()
+        ends, carried = self._ends, self._bytes(self._after_load) - self._bytes_before_load
+        known = ((ends[one], ends[other], 0, carried[one, other]) for one, other in carried if {one, other} <= {*ends})
+        self.links = link_costs(known, ends, counted=False)
 
     async def end(self) -> None:
         """Note what the whole trial has used."""
+        self._stop_sharing()
         reports, self.busy_later = await self._look()
         self.carried = {pair for each in reports.values() for pair in each.carried}
         samples = [each.delays for each in reports.values()]
@@ -120,7 +159,12 @@ class TrialNetwork:
         """The longest delay of the proxy, of a relay, or on the way between two relays."""
         return max([self.lateness_s(1.0), *(each.silence / 1e9 for each in self._after_load.values())])
 
+    def _stop_sharing(self) -> None:
+        if self._sharing is not None:
+            self._sharing.cancel()
+
     def close(self) -> None:
         """Close the proxy."""
+        self._stop_sharing()
         if self.proxy is not None:
             self.proxy.close()

@@ -20,7 +20,7 @@ from ..processes.machines import CREATE_S, Machines
 from ..processes.ports import loopback_id
 from ..proxy.packets import CLIENTS
 from ..proxy.peers import Plan
-from .between import hinders_members, latency_of
+from .between import hinders_members, latency_of, limits_among
 from .builds import with_each_build
 from .supplies import check_installed, send_binaries
 
@@ -120,6 +120,7 @@ def _plans(machines: Machines, run: SystemRun) -> dict[str, Plan]:
         machines.addresses = {member: namespaces.address_of(number) for number, member in enumerate(run.servers, 1)}
         where[CLIENTS], addresses = HERE, {**machines.addresses, CLIENTS: namespaces.DRIVER}
     latencies = {pair: latency_of(trial, run.layout, pair) for pair in product(run.servers, run.servers)}
+    limits = limits_among(trial, run.layout)
     lossy = any(map(loss_of, latencies.values())) or any(isinstance(each, LossyLink) for each in run.faults)
     return {
         node: Plan(
@@ -131,7 +132,8 @@ def _plans(machines: Machines, run: SystemRun) -> dict[str, Plan]:
             latencies=latencies,
             network=trial.network,
             seed=trial.seed,
-            segments=lossy or bool(trial.network.loss or trial.network.duplication or trial.network.bandwidth),
+            segments=lossy or bool(trial.network.loss or trial.network.duplication or limits),
+            limits=limits,
         )
         for node, place in machines.keepers.items()
     }

@@ -75,6 +75,7 @@ def record_of(run: SystemRun, loads: Sequence[LoadReport]) -> RunRecord:
             **({} if needless is None else {"system.needless_terms": float(needless)}),
             **({} if early is None else {"system.terms_before_crash": float(early)}),
         },
+        links=run.network.links,
         links_busy=run.network.busy,
         links_busy_later=run.network.busy_later,
         link_delays=run.network.delays,

@@ -48,7 +48,7 @@ class Flow:
                 self._unused = False
                 self.links.carried.add(self.pair)
         if not self._items and self._link.plain and not self._cut:
-            self.sink.put(item)
+            self._put(item)
         else:
             self._items.append(item)
             self._go()
@@ -100,8 +100,12 @@ class Flow:
         """Deliver the oldest item under way, unless it was cut off."""
         if attempt == self._attempt:
             self._sent -= 1
-            self.sink.put(self._items.popleft())
+            self._put(self._items.popleft())
             self._forget_if_done()
+
+    def _put(self, item: Item) -> None:
+        self.links.bytes[self.pair] += size_of(item)
+        self.sink.put(item)
 
     def _forget_if_done(self) -> None:
         if self.source.lost and not self._items:

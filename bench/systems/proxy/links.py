@@ -17,6 +17,7 @@ from itertools import chain, repeat
 from random import Random
 from types import MappingProxyType
 
+from ...network.bandwidth import Limits, Pipes
 from ...network.delivered import Tallies
 from ...network.latency import Latency
 from ...network.replay import Replays
@@ -40,6 +41,7 @@ tolerated. A crash leaves a few."""
 Pair = tuple[str, str]
 HEALTHY: Mapping[Pair, LinkTrouble] = MappingProxyType({})
 PLAIN = Network()
+UNLIMITED = Limits()
 
 
 class Links:
@@ -49,15 +51,24 @@ class Links:
         cut: directed links (source, destination) on which nothing arrives; change it by :meth:`impose`.
         carried: those that have been given bytes or packets to carry, also from :data:`UNNAMED`.
         tallies: the delays that their connections were given.
+        pipes: what limits their bandwidth.
+        bytes: how many each link has carried.
     """
 
     def __init__(
-        self, alarm: Alarm, latency: Latency | Callable[[Pair], Latency], seed: int, network: Network = PLAIN
+        self,
+        alarm: Alarm,
+        latency: Latency | Callable[[Pair], Latency],
+        seed: int,
+        network: Network = PLAIN,
+        limits: Limits = UNLIMITED,
     ) -> None:
-        """``latency``: one way, of all links or of each. ``network``: what else there is: losses, bandwidth, traces."""
+        """``latency``: one way, of all links or of each. ``network``: what else there is: losses and traces."""
         self.cut: frozenset[Pair] = frozenset()
         self.carried: set[Pair] = set()
         self.tallies = Tallies()
+        self.pipes = Pipes(limits)
+        self.bytes = Counter[Pair]()
         self._clients: set[str] = set()
         self._unnamed = Counter[str]()
         self._alarm = alarm
@@ -208,13 +219,10 @@ class Links:
             latency = self._latency(pair) if callable(self._latency) else self._latency
             rng = Random(f"{self._seed}/links/{'/'.join(pair)}")
             tally = self.tallies.of(between_servers=self._clients.isdisjoint(pair)) if all(pair) else None
-            link = self._links[pair] = Injector(latency, self._network, rng, self._replays.of(latency), tally)
+            replay, pipes = self._replays.of(latency), self.pipes.of(*pair)
+            link = self._links[pair] = Injector(latency, self._network, rng, replay, tally, pipes)
             link.settle(self._troubles.get(pair))
         return self._links[pair]
-
-    def busy(self) -> Counter[str]:
-        """The ns that each link takes to send all bytes so far at the network's bandwidth."""
-        return Counter({">".join(pair): link.busy for pair, link in self._links.items()})
 
     def impose(self, cut: Collection[Pair], troubles: Mapping[Pair, LinkTrouble] = HEALTHY) -> None:
         """Cut these links and no others, and make these, and no others, slower or lossy."""

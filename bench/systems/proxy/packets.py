@@ -54,6 +54,11 @@ def _has_data(frame: bytes) -> bool:
     return frame[_PROTOCOL] == socket.IPPROTO_UDP
 
 
+def _queue_of(rate: float) -> int:
+    """The bytes that a card or a link of that bandwidth queues."""
+    return max(LEAST_QUEUE, round(QUEUE_S * rate))
+
+
 class Relay(BaseRelay):
     """Passes packets on while the event loop runs."""
 
@@ -71,7 +76,7 @@ class Relay(BaseRelay):
         self._wires = {name: each.wire for name, each in self._namespaces.items()}
         self._talking: set[Pair] = set()
         self._orders: dict[tuple[Pair, bytes], Order] = {}  # of each TCP connection, by its ports
-        self._queue = max(LEAST_QUEUE, round(QUEUE_S * plan.network.bandwidth)) if plan.network.bandwidth else 0
+        self._queue = _queue_of(plan.limits.narrowest) if plan.limits else 0
         for name, wire in self._wires.items():
             asyncio.get_running_loop().add_reader(wire.socket.fileno(), self._receive, name)
         self._forget_connections()
@@ -128,8 +133,9 @@ class Relay(BaseRelay):
                 self._talking.add(pair)
         link = self._links.link(pair)
         if link.plain and not link.held:
+            self._links.bytes[pair] += len(frame) - IP_AT
             self._deliver(destination, frame)
-        elif not self._queue or link.backlog(sent) < self._queue:
+        elif all(pipe.backlog(sent) < _queue_of(pipe.rate) for pipe in link.pipes):
             for arrival in link.arrivals(sent, len(frame) - IP_AT, self._order_of(link, pair, frame)):
                 self._hold(link, pair, frame, arrival)
 
@@ -158,6 +164,7 @@ class Relay(BaseRelay):
     def _release(self, link: Injector, pair: Pair, frame: bytes) -> None:
         link.held -= len(frame)
         if pair not in self._links.cut:  # a cut also takes what is under way
+            self._links.bytes[pair] += len(frame) - IP_AT
             self._deliver(pair[1], frame)
 
     def _deliver(self, destination: str, frame: bytes) -> None:

@@ -15,6 +15,7 @@ from typing import NamedTuple
 import msgspec
 
 from ...errors import HarnessError
+from ...network.bandwidth import Limits
 from ...network.delivered import Samples
 from ...network.latency import Constant, Latency
 from ...network.spec import Network
@@ -26,7 +27,7 @@ from ...runtime.ray.machine.hostclock import clock_id, monotonic_ns
 from ...runtime.ray.machine.listen import PORTS
 from ...runtime.ray.orders import Address, LinkTrouble
 from ...trial.harness import TcpSettings
-from .links import Links, Pair
+from .links import UNLIMITED, Links, Pair
 from .pulse import Pulse
 
 CONNECT_S = 15.0
@@ -48,6 +49,7 @@ class Plan(NamedTuple):
         latencies: of each link between two members.
         network, seed: of the trial.
         segments: whether packets must be no longer than the MTU, because they are lost or timed one by one.
+        limits: the trial's bandwidths.
     """
 
     token: bytes
@@ -59,6 +61,7 @@ class Plan(NamedTuple):
     network: Network
     seed: int
     segments: bool
+    limits: Limits = UNLIMITED
 
 
 class Report(NamedTuple):
@@ -69,7 +72,8 @@ class Report(NamedTuple):
         lateness: see :class:`.pulse.Pulse`.
         silence: the most ns for which the beat of another relay was overdue.
         dropped: packets that it lost although the trial did not ask for that, since it began to watch.
-        busy: see :meth:`.links.Links.busy`.
+        busy: the ns of work that it has given each card and link with a bandwidth.
+        bytes: see :class:`.links.Links`.
         carried: the links between members on which it has passed anything on.
         talked: the members that have sent data to another, or were sent some.
         delays: those that TCP connections were given.
@@ -81,6 +85,7 @@ class Report(NamedTuple):
     silence: int
     dropped: int
     busy: Counter[str]
+    bytes: Counter[Pair]
     carried: set[Pair]
     talked: set[str]
     delays: dict[str, Samples]
@@ -104,7 +109,11 @@ class BaseRelay:
         self._silence = 0
         self._alarm = Alarm(asyncio.get_running_loop())
         self._pulse = Pulse(self._alarm)
-        self._links = Links(self._alarm, lambda pair: plan.latencies.get(pair, Constant(0)), plan.seed, plan.network)
+        self._links = Links(
+            self._alarm, lambda pair: plan.latencies.get(pair, Constant(0)), plan.seed, plan.network, plan.limits
+        )
+        self._period = monotonic_ns()  # when the period began that the last report of its pipes covers
+        self._reported = self._period
 
     # --- orders ------------------------------------------------------------------------------------------------------
 
@@ -154,6 +163,15 @@ class BaseRelay:
         self._links.impose({pair for pair, trouble in troubles.items() if trouble.cut}, troubles)
         return monotonic_ns()
 
+    async def report_pipes(self) -> Counter[str]:
+        """The ns of work that it has given each card and link with a bandwidth since the last call."""
+        self._period, self._reported = self._reported, monotonic_ns()
+        return self._links.pipes.report()
+
+    async def settle_pipes(self, work: Mapping[str, int]) -> None:
+        """Take the sum of what all relays and the proxy have just reported."""
+        self._links.pipes.settle(self._period, work)
+
     async def report(self) -> Report:
         """What it has measured so far."""
         links = self._links
@@ -162,7 +180,8 @@ class BaseRelay:
             lateness=self._pulse.lateness,
             silence=max([self._silence, *(monotonic_ns() - at - BEAT for at in self._heard.values())]),
             dropped=self._dropped,
-            busy=links.busy(),
+            busy=links.pipes.busy(),
+            bytes=links.bytes,
             carried=links.carried,
             talked={member for pair in links.carried if all(pair) for member in pair},
             delays=links.tallies.samples(),

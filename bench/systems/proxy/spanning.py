@@ -7,6 +7,7 @@ from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING
 
 from ...errors import UsageError
+from ...network.bandwidth import Limits
 from ...network.latency import Latency
 from ...network.spec import Network
 from ...runtime.ray.machine.alarm import Alarm
@@ -21,9 +22,15 @@ class SpanningLinks(Links):
     """The proxies before members are those of the relays (:mod:`.connections`)."""
 
     def __init__(
-        self, alarm: Alarm, latency: Callable[[Pair], Latency], seed: int, network: Network, machines: Machines
+        self,
+        alarm: Alarm,
+        latency: Callable[[Pair], Latency],
+        seed: int,
+        network: Network,
+        limits: Limits,
+        machines: Machines,
     ) -> None:
-        super().__init__(alarm, latency, seed, network)
+        super().__init__(alarm, latency, seed, network, limits)
         self._machines = machines
         self._proxies: dict[tuple[str, int], Target] = {}
 

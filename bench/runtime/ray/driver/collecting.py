@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections import Counter
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import partial
 from itertools import repeat
 from operator import itemgetter
@@ -15,13 +16,15 @@ from protocols.family import Family
 from ....history import spans
 from ....history.emitted import Emitted
 from ....network.delivered import link_delays
-from ....trial.record import Mark, RunRecord, spans_of
+from ....trial import LinkCost
+from ....trial.links import ends_of, link_costs
+from ....trial.record import Mark, RunRecord, acknowledged, spans_of
 from ..machine.hostclock import monotonic_ns
 from ..orders import HostReport, LoadReport, MarkNote, NodeReport
 from ..workers.calls import answers
 from .effects import ANSWER_S
 from .fetching import Fetcher, NodeNotes
-from .measured import acknowledged, bias_of, bound_by_generator, node_costs, spent_since, whole_load
+from .measured import bias_of, bound_by_generator, node_costs, spent_since, whole_load
 from .messages import read_batches, recording
 from .recorders import report as clock_report
 from .supervisor import Supervisor
@@ -106,8 +109,9 @@ def record_of(reports: Reports, supervisor: Supervisor, family: Family, start: i
         messages_dropped=sum(node.dropped for node in nodes.values()),
         messages_overflowed=sum(node.overflowed for node in nodes.values()),
         events=sum(node.turns for node in nodes.values()),
-        links_busy={link: busy for report in hosts.values() for link, busy in report.links_busy.items()},
-        links_busy_later={link: busy for report in hosts.values() for link, busy in report.links_busy_later.items()},
+        links_busy=_summed(report.links_busy for report in hosts.values()),
+        links_busy_later=_summed(report.links_busy_later for report in hosts.values()),
+        links=_links(supervisor, nodes),
         link_delays=link_delays(report.delays for report in hosts.values()),
         costs=node_costs(servers, acknowledged(history, load_end), load_end),
         bias=msgspec.structs.replace(bias_of(load, hosts, load_end), generator_cpus=generator_cpus),
@@ -117,6 +121,21 @@ def record_of(reports: Reports, supervisor: Supervisor, family: Family, start: i
     )
     record.figures |= spans.figures(spans_of(record))
     return record
+
+
+def _summed(parts: Iterable[Mapping[str, int]]) -> dict[str, int]:
+    return dict(sum(map(Counter, parts), Counter[str]()))
+
+
+def _links(supervisor: Supervisor, nodes: Mapping[str, NodeReport]) -> tuple[LinkCost, ...]:
+    ends = ends_of(supervisor.trial, supervisor.services)
+    numbered = list(dict.fromkeys(ends.values()))
+    sent = (
+        (ends[name], numbered[end], messages, size)
+        for name, node in nodes.items()
+        for end, messages, size in (node.load.links if node.load else ())
+    )
+    return link_costs(sent, ends)
 
 
 def add_messages(record: RunRecord, reports: Reports, supervisor: Supervisor, family: Family) -> None:

@@ -7,7 +7,6 @@ from collections.abc import Iterable, Mapping, Sequence
 import msgspec
 import numpy as np
 
-from ....history import OK, History
 from ....trial import Bias, MachineBias, NodeCost
 from ....trial.harness import GENERATOR_BUSY, GENERATOR_LATE
 from ..machine.sensors import Disk, MachineReport
@@ -17,12 +16,6 @@ from ..orders import HostReport, LoadReport, NodeReport
 def quantile(times: Sequence[int], share: float) -> float:
     """A quantile of times in ns, in seconds; 0 without any."""
     return float(np.quantile(np.asarray(times), share)) / 1e9 if len(times) else 0.0
-
-
-def acknowledged(history: History, length: int) -> int:
-    """Operations that ended well in the ``length`` ns of the load."""
-    ended = (history.outcome == OK) & (history.completed >= 0) & (history.completed < length)
-    return int(np.count_nonzero(ended))
 
 
 def spent_since(before: NodeReport, node: NodeReport) -> NodeReport:
@@ -53,21 +46,10 @@ def _cost(node: NodeReport, operations: int, length: int) -> NodeCost:
         fsync_p50_s=quantile(node.sync_times, 0.5),
         fsync_p99_s=quantile(node.sync_times, 0.99),
         fsync_max_s=node.longest_sync / 1e9,
-        load_cpu=None if spent is None else spent.cpu / length,
-        load_disk=None if spent is None else min(1.0, spent.sync_time / length),
     )
-    if spent is None or not operations:
+    if spent is None:
         return cost
-    return NodeCost(
-        **{name: getattr(cost, name) for name in cost.__struct_fields__ if not name.endswith(_EACH)},
-        cpu_per_operation_s=spent.cpu / 1e9 / operations,
-        messages_per_operation=spent.messages / operations,
-        bytes_per_operation=spent.bytes / operations,
-        fsyncs_per_operation=spent.fsyncs / operations,
-    )
-
-
-_EACH = ("per_operation", "per_operation_s")
+    return cost.with_load(spent.cpu, spent.sync_time, spent.messages, spent.bytes, spent.fsyncs, operations, length)
 
 
 def bias_of(load: LoadReport, reports: Mapping[str, HostReport], length: int = 0) -> Bias:

@@ -32,7 +32,7 @@ HEADER = struct.Struct("<IIBIQQ")
 _CHECKED = struct.Struct("<IBIQQ")
 CHECKED_AT = HEADER.size - _CHECKED.size
 """Offset in a frame from which the checksum covers it."""
-HELLO, PLAIN, SCOPED, GONE = range(4)
+HELLO, PLAIN, SCOPED, GONE, QUEUED, USED = range(6)
 MAX_HELLO = 1024
 """Bytes that a host reads at most from a peer that has not shown the token."""
 ACCEPTED = b"\x01"
@@ -143,6 +143,24 @@ def _scoped(entry: Entry) -> tuple[int, int, str, Any]:
     return source, target, "", message
 
 
+def encode_queued(kind: int, body: bytes, waits: list[int]) -> bytes:
+    """The body of a ``QUEUED`` frame: another frame, and the ns for which each of its messages waits for bandwidth."""
+    return _encode((kind, body, waits))
+
+
+def encode_used(here: str, there: str, work: int) -> bytes:
+    """The body of a ``USED`` frame, which says that its sender queued so many ns of work from a region to another."""
+    return _encode((here, there, work))
+
+
+def encoded_size(entry: Entry) -> int:
+    """The bytes of a message in a frame. They are estimated for one that cannot be encoded."""
+    try:
+        return len(_encode(entry))
+    except (TypeError, ValueError, OverflowError):
+        return size_of(entry[2])
+
+
 def encode_gone(nodes: Iterable[int]) -> bytes:
     """The body of a frame that says that these nodes of this host have died."""
     return _encode(list(nodes))
@@ -178,6 +196,32 @@ class Decoder:
                 (source, target, Sealed(path, content.copy()) if path else self._messages.decode(content))
                 for source, target, path, content in self._scoped.decode(body)
             ]
+        except _UNREADABLE as error:
+            raise BadFrame(str(error)) from error
+
+    def queued(self, body: bytes | memoryview) -> tuple[list[Entry], list[int]]:
+        """The messages of a ``QUEUED`` frame, and the wait of each.
+
+        Raises:
+            BadFrame: as for :meth:`entries`.
+        """
+        try:
+            kind, inner, waits = msgspec.msgpack.decode(body, type=tuple[int, memoryview, list[int]])
+        except _UNREADABLE as error:
+            raise BadFrame(str(error)) from error
+        entries = self.entries(kind, inner)
+        if len(entries) != len(waits):
+            raise BadFrame(f"{len(entries)} messages have {len(waits)} waits")
+        return entries, waits
+
+    def used(self, body: bytes | memoryview) -> tuple[str, str, int]:
+        """The arguments of :func:`encode_used`.
+
+        Raises:
+            BadFrame: the body is damaged.
+        """
+        try:
+            return msgspec.msgpack.decode(body, type=tuple[str, str, int])
         except _UNREADABLE as error:
             raise BadFrame(str(error)) from error
 

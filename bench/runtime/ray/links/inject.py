@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from random import Random
 
+from ....network.bandwidth import Pipe, passed
 from ....network.delivered import Tally
 from ....network.latency import Constant, Latency, loss_of, sampler
 from ....network.ordering import Order, Path
@@ -19,7 +20,7 @@ from ..orders import LinkTrouble
 
 
 def is_plain(network: Network) -> bool:
-    """Whether, without faults, all messages pass at once and untouched."""
+    """Whether, without faults and limits of bandwidth, all messages pass at once and untouched."""
     latencies = (network.latency, network.client_latency or network.latency)
     return network.regions is None and all(Injector(each, network, Random(0)).plain for each in latencies)
 
@@ -29,7 +30,7 @@ class Injector:
 
     Attributes:
         plain: whether messages pass at once and untouched: the fast path.
-        busy: ns that it takes to send all messages so far at the network's bandwidth.
+        pipes: those that limit its bandwidth here.
         dropped: number of messages lost here.
         held: bytes of the messages under way, approximately.
         once: whether no message is duplicated here, whatever the network and the faults say.
@@ -42,7 +43,6 @@ class Injector:
         "_draw",
         "_duplication",
         "_extra",
-        "_free_at",
         "_loss",
         "_network",
         "_omitted",
@@ -51,16 +51,22 @@ class Injector:
         "_rng",
         "_slowed_by",
         "_usual_loss",
-        "busy",
         "dropped",
         "held",
         "once",
         "path",
+        "pipes",
         "plain",
     )
 
     def __init__(
-        self, latency: Latency, network: Network, rng: Random, replay: Replay | None = None, tally: Tally | None = None
+        self,
+        latency: Latency,
+        network: Network,
+        rng: Random,
+        replay: Replay | None = None,
+        tally: Tally | None = None,
+        pipes: tuple[Pipe, ...] = (),
     ) -> None:
         self._network = network
         self._replay = replay
@@ -70,8 +76,7 @@ class Injector:
         self._draw = sampler(latency, rng)
         self._extra: list[Callable[[], int]] = []
         self._slowed_by: tuple[Latency, ...] = ()
-        self._free_at = 0
-        self.busy = 0
+        self.pipes = pipes
         self.dropped = 0
         self.held = 0
         self.once = False
@@ -91,13 +96,13 @@ class Injector:
         self._omitted = trouble.omitted if trouble else 0.0
         self._loss = max(self._loss, self._omitted)
         self.plain = not (
-            self._cut or self._loss or self._duplication or self._extra or self._constant != 0 or network.bandwidth
+            self._cut or self._loss or self._duplication or self._extra or self._constant != 0 or self.pipes
         )
 
-    def arrivals(self, sent: int, size: int, order: Order | None = None) -> tuple[int, ...]:
+    def arrivals(self, sent: int, size: int, order: Order | None = None, wait: int = 0) -> tuple[int, ...]:
         """When copies of a message of ``size`` bytes, sent at ``sent``, are to arrive: none, one or two times, ns.
 
-        ``order``: that of its connection, if it must not overtake.
+        ``order``: that of its connection, if it must not overtake. ``wait``: see :meth:`queued`.
         """
         if self._cut or (self._loss and self._rng.random() < self._loss):
             self.dropped += 1
@@ -105,8 +110,8 @@ class Injector:
         if self._replay is not None and self._replay.lost(sent):
             self.dropped += 1
             return ()
-        if self._network.bandwidth:
-            sent = self.queued(sent, size)
+        if self.pipes or wait:
+            sent = self.queued(sent, size, wait)
         order = order or self._order
         first = self._arrive(sent) if order is None else order.arrival(sent)
         if self._duplication and not self.once and self._rng.random() < self._duplication:
@@ -117,18 +122,9 @@ class Injector:
         """Whether the next message is lost even on a reliable link: by a cut or an omission."""
         return self.path.cut or (self._omitted > 0 and self._rng.random() < self._omitted)
 
-    def queued(self, sent: int, size: int) -> int:
-        """When a message has left the link, which sends one after the other at the network's bandwidth."""
-        if not self._network.bandwidth:
-            return sent
-        takes = int(size * 1e9 / self._network.bandwidth)
-        self.busy += takes
-        self._free_at = max(sent, self._free_at) + takes
-        return self._free_at
-
-    def backlog(self, now: int) -> float:
-        """The bytes that wait for the network's bandwidth."""
-        return max(0, self._free_at - now) * self._network.bandwidth / 1e9
+    def queued(self, sent: int, size: int, wait: int = 0) -> int:
+        """When a message has left the pipes here, and those at its sender's end, in which it spent ``wait`` ns."""
+        return max(sent + wait, passed(self.pipes, sent, size, sent))
 
     def _arrive(self, sent: int) -> int:
         if self._replay is not None:

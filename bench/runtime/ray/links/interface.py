@@ -21,7 +21,9 @@ from .codec import (
     MAX_FRAME,
     MAX_HELLO,
     PLAIN,
+    QUEUED,
     SCOPED,
+    USED,
     BadFrame,
     Hello,
     checksum_key,
@@ -35,7 +37,7 @@ FIRST_BACKOFF_S, LAST_BACKOFF_S = 0.002, 0.25
 BUFFER_LIMIT = 16 * 2**20
 """Bytes that may wait for a slow reader; a frame that would exceed it is dropped."""
 
-_KINDS = (PLAIN, SCOPED, GONE)
+_KINDS = (PLAIN, SCOPED, GONE, QUEUED, USED)
 
 
 def room_behind(waiting: int) -> int:

@@ -14,7 +14,6 @@ from collections import Counter
 from collections.abc import Awaitable, Callable, Sequence
 from contextlib import suppress
 from pathlib import Path
-from time import process_time_ns
 from typing import Any, TypeVar
 
 import msgspec
@@ -38,7 +37,7 @@ from ..machine.signaller import state_of
 from ..machine.timeserver import answer_time
 from ..machine.usage import usage
 from ..orders import Conditions, Greeting, HostReport, NodeStatus, Peers, Plan, Started
-from .local import ADMIN, CPU, EMITTED, FENCED, MARKS
+from .local import ADMIN, EMITTED, FENCED, MARKS
 from .saving import HistoryFile, history_file, listed, read_from
 from .stage import Stage
 
@@ -78,7 +77,6 @@ class Host:
         self._crashes = 0  # orders to crash nodes that were carried out in this trial
         self._answers_time = False
         self._warm: set[tuple[str, str]] = set()
-        self._cpu_began = 0
         self._gc_began = 0
         self._gc_pause = self._gc_total = 0
         self._sensor: Sensor | None = None
@@ -150,7 +148,6 @@ class Host:
         else:
             self._stage = Stage(plan, self._alarm, self._machine)
         self._history = HistoryFile(history_file(plan.folder, plan.host))
-        self._cpu_began = process_time_ns()
         gc.collect()  # of the last trial
         self._gc_pause = self._gc_total = self._late_before = 0
         self._sensor = None
@@ -324,7 +321,7 @@ class Host:
         """Note that the load begins and takes so many ns, over which its costs are measured."""
         await self._due(at)
         stage = self.stage
-        self._save_cpu(stage)
+        stage.cpu.save()
         self._gc_pause = self._gc_total = 0
         self._late_before = len(self._alarm.lateness)
         self._sensor = Sensor()
@@ -342,7 +339,7 @@ class Host:
 
     def _watch_load(self, stage: Stage) -> None:
         now = monotonic_ns()
-        self._save_cpu(stage)
+        stage.cpu.save()
         for node in stage.nodes.values():
             node.watch_load(now)
 
@@ -400,7 +397,7 @@ class Host:
     async def report(self) -> bytes:
         """A :class:`HostReport`."""
         stage = self.stage
-        self._save_cpu(stage)
+        stage.cpu.save()
         lateness = self._alarm.lateness[self._late_before :]
         step = max(1, len(lateness) // LATENESS_SAMPLE)
         nodes = tuple(node.report() for node in stage.nodes.values())
@@ -445,11 +442,6 @@ class Host:
             # a generator may have hundreds of nodes, and its counters need not outlive it
             pause = HOUSEKEEPING if stage.generator is None else 4 * HOUSEKEEPING
             self._alarm.at(monotonic_ns() + pause, self._housekeeping, stage)
-
-    def _save_cpu(self, stage: Stage) -> None:
-        share = (process_time_ns() - self._cpu_began) // len(stage.nodes)
-        for node in stage.nodes.values():
-            node.counters[CPU] = node.cpu_before + share + node.other_cpu()
 
     async def bare(self, name: str, order: bytes) -> bytes:
         """Run a measurement without a protocol; it uses this process, but nothing else of this class."""

@@ -50,7 +50,8 @@ _WALL = 3 * _KEPT
 """The place of the wall clock's offset, as the node's first process read it."""
 MARKS, EMITTED = "marks", "emitted"
 """The files, in a node's folder, of its marks and of its events."""
-_COUNTERS = 64
+LINKS = 64
+"""From this place on: the messages and the bytes sent during the load, for each end of a link in turn."""
 _FLAGS = os.O_CREAT | os.O_CLOEXEC
 _SYNC_SAMPLE = 2000
 FORMER_S = 10.0
@@ -96,12 +97,14 @@ class LocalNode:
         arrive: Callable[[LocalNode, int, Any, Any], None],
         synced: Callable[[LocalNode, Engine, int, BaseException | None], None],
         *,
+        ends: int,
         outlive: bool = True,
         lies: tuple[Lie, ...] = (),
         engine_type: Callable[..., Engine] = Engine,
     ) -> None:
         """See :class:`bench.runtime.ray.node.stage.Stage` for the callbacks.
 
+        ``ends``: how many the trial's links have; see :mod:`bench.trial.links`.
         ``outlive``: whether the counters must survive the process, as they must where a fault kills processes.
         ``lies``: the lies that Byzantine nodes of its protocol can tell.
         """
@@ -138,11 +141,12 @@ class LocalNode:
         self.pending_at = 0  # when it last emitted Pending
         folder.mkdir(parents=True, exist_ok=True)
         self._map: mmap.mmap | None = None
-        self.counters: Any = array("q", bytes(8 * _COUNTERS))
+        size = 8 * (LINKS + 2 * ends)
+        self.counters: Any = array("q", bytes(size))
         if outlive:
             counters = os.open(folder / "counters", os.O_RDWR | _FLAGS, 0o644)
-            os.ftruncate(counters, 8 * _COUNTERS)
-            self._map = mmap.mmap(counters, 8 * _COUNTERS)
+            os.ftruncate(counters, size)
+            self._map = mmap.mmap(counters, size)
             os.close(counters)
             self.counters = memoryview(self._map).cast("q")
         self.cpu_before = self.counters[CPU]
@@ -309,11 +313,10 @@ class LocalNode:
         if not count[LOAD_BEGUN]:
             return None
         last = 2 * _KEPT if count[LOAD_OVER] else 0
-        cpu, servers, clients, size, syncs, sync_time = (
-            count[last + place] - count[_KEPT + place]
-            for place in (CPU, TO_SERVERS, TO_CLIENTS, BYTES, FSYNCS, SYNC_TIME)
-        )
-        return LoadCost(cpu, servers + clients, size, syncs, sync_time)
+        cpu, syncs, sync_time = (count[last + place] - count[_KEPT + place] for place in (CPU, FSYNCS, SYNC_TIME))
+        messages, sizes = count[LINKS::2].tolist(), count[LINKS + 1 :: 2].tolist()
+        links = tuple((end, sent, sizes[end]) for end, sent in enumerate(messages) if sent)
+        return LoadCost(cpu, sum(messages), sum(sizes), syncs, sync_time, links)
 
     def save_notes(self) -> None:
         """Write the marks made so far to a file, which outlives this process."""

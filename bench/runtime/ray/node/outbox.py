@@ -5,12 +5,16 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from ..links.codec import MAX_FRAME, PIECE, encode_entries, pieces
+from ..links.codec import MAX_FRAME, PIECE, QUEUED, encode_entries, encode_queued, pieces
 from ..links.interface import Link
 from ..machine.hostclock import monotonic_ns
 from ..orders import Plan
-from .local import BYTES, DROPPED, FRAMES, OVERFLOWED, TO_SERVERS, LocalNode
+from .departures import Departures
+from .local import DROPPED, FRAMES, OVERFLOWED, TO_SERVERS, LocalNode
 from .tap import LOST, SENT, Tap
+
+WAIT_BYTES = 16
+"""What the wait for bandwidth may add to a frame, per message."""
 
 
 class Outbox:
@@ -21,12 +25,13 @@ class Outbox:
         scoped: whether a node here has had children.
     """
 
-    def __init__(self, plan: Plan, nodes: dict[str, LocalNode], tap: Tap) -> None:
+    def __init__(self, plan: Plan, nodes: dict[str, LocalNode], tap: Tap, departures: Departures) -> None:
         self.queues: dict[str, list[Any]] = {}
         self.scoped = False
         self._names = plan.names
         self._nodes = nodes
         self._tap = tap
+        self._departures = departures
         self._few = PIECE // plan.trial.workload.value_bytes  # so many messages are encoded without estimating sizes
 
     def take_back(self, client: LocalNode) -> list[tuple[str, Any]]:
@@ -47,6 +52,8 @@ class Outbox:
             stamp = stamp or monotonic_ns()
             self._send(links[host], stamp, entries)
             entries.clear()
+        if self._departures.limited:
+            self._departures.tell(links)
 
     def _send(self, link: Link, stamp: int, entries: list[Any]) -> None:
         """Send what the link has room for. The rest is dropped unencoded, or an overload would stall this process."""
@@ -72,18 +79,20 @@ class Outbox:
             node.crashed(f"{node.name}: a message cannot be encoded: {error}")
             counters[DROPPED] += len(entries)
             return
-        if len(body) > MAX_FRAME and len(entries) > 1:
+        if len(body) + WAIT_BYTES * len(entries) > MAX_FRAME and len(entries) > 1:
             middle = len(entries) // 2
             self._send(link, stamp, entries[:middle])
             self._send(link, stamp, entries[middle:])
             return
-        left = link.send(kind, stamp, body)
+        if waits := self._departures.frame(link.address.host, entries, len(body), stamp):
+            left = link.send(QUEUED, stamp, encode_queued(kind, body, waits))
+        else:
+            left = link.send(kind, stamp, body)
         if self._tap.on:
             for fate in (SENT,) if left else (SENT, LOST):
                 self._tap.note_encoded(fate, stamp, len(entries), body)
         if left:
             counters[FRAMES] += 1
-            counters[BYTES] += len(body)
         else:
             self._count_unsent(link, entries)
 

@@ -18,6 +18,7 @@ from typing import Any, ClassVar
 from protocols.family import RESOURCE, Family
 from protocols.node import Node
 
+from ....trial.links import ends_of
 from ....trial.mutation import find_mutant
 from ....trial.params import build_configs, own_configs
 from ....workload.closed import Reply
@@ -33,6 +34,7 @@ from ..machine.alarm import Alarm
 from ..machine.hostclock import monotonic_ns
 from ..orders import Conditions, Event, NodeTrouble, Plan
 from .clients import ClientEngine, Clients
+from .cpu import CpuTimes
 from .generator import Generator
 from .inbox import Arrival, Inbox
 from .local import (
@@ -70,6 +72,7 @@ class Stage:
 
     Attributes:
         nodes: those that live here, by name.
+        cpu: their CPU times.
         wires: to the nodes that live elsewhere.
         generator: of the load, where this host has it.
         events: events for the supervisor.
@@ -104,6 +107,7 @@ class Stage:
             if not plan.trial.trace:
                 paths = self._handle, self._finish, self._failed
                 self._clients = Clients(kind, self._replies, self._inbox, self.generator, *paths)
+        self.cpu = CpuTimes(self.nodes.values(), servers=not plan.generate)
         self._wired()
         self.apply_conditions(plan.conditions)
 
@@ -130,6 +134,7 @@ class Stage:
         kind, make = self._role(family, *build_configs(family, params, trial.nodes))
         own = own_configs(family, params, trial.nodes)
         numbers = {name: number for number, name in enumerate(plan.names)}
+        ends = len(set(ends_of(trial, plan.services).values()))
         for name in plan.nodes:
             node = self.nodes[name] = self._node_type()(
                 name,
@@ -142,6 +147,7 @@ class Stage:
                 self._alarm,
                 self.arrive,
                 self._sync_ended,
+                ends=ends,
                 outlive=not plan.generate,
                 lies=family.lies,
                 engine_type=self._make_engine,
@@ -238,11 +244,10 @@ class Stage:
             self.wires.tap.note_arrivals(arrivals, inbox)
         if clients is not None:
             clients.turns(arrivals)
-        elif not self.plan.trial.trace:
-            self._turns_of_servers(arrivals)
+        elif self.cpu.timed:
+            self._timed_turns(arrivals)
         else:
-            for arrival in arrivals:
-                self._handle(arrival)
+            self._turns(arrivals)
         touched, self._touched = self._touched, {}
         self._end(touched)
         if clients is not None:
@@ -253,7 +258,20 @@ class Stage:
         elif self.wires.unhandled:
             self.wires.drained()
 
-    def _turns_of_servers(self, arrivals: list[Arrival]) -> None:
+    def _timed_turns(self, arrivals: list[Arrival]) -> None:
+        self.cpu.begin()
+        for target, run in groupby(arrivals, _target):
+            self._turns(run)
+            self.cpu.charge(target if isinstance(target, LocalNode) else self._inbox.nodes.get(target))
+
+    def _turns(self, arrivals: Iterable[Arrival]) -> None:
+        if not self.plan.trial.trace:
+            self._turns_of_servers(arrivals)
+            return
+        for arrival in arrivals:
+            self._handle(arrival)
+
+    def _turns_of_servers(self, arrivals: Iterable[Arrival]) -> None:
         """Hand each run of messages for one node to its engine at once."""
         for target, run in groupby(arrivals, _target):
             node = self._inbox.nodes.get(target)  # other events name the node itself, and find none
@@ -342,6 +360,8 @@ class Stage:
                     continue
             if engine.unsynced_turn or engine.outs or engine.sends:
                 self._release(node, engine)
+            if self.cpu.timed:
+                self.cpu.charge(node)
         self.wires.flush()
         if self._to_sync:
             self._sync_here()

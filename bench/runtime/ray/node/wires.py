@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable
+from itertools import repeat
 from operator import itemgetter
 from random import Random
 from typing import Any
@@ -23,6 +24,8 @@ from ....trial.programs import runs_program
 from ..links.codec import (
     GONE,
     PLAIN,
+    QUEUED,
+    USED,
     BadFrame,
     Decoder,
     Entry,
@@ -38,6 +41,7 @@ from ..links.raylink import RayDoor, RayLink
 from ..machine.alarm import Alarm
 from ..machine.hostclock import monotonic_ns
 from ..orders import Address, Conditions, LinkTrouble, Peers, Plan
+from .departures import Departures
 from .local import (
     DISCONNECT,
     DROPPED,
@@ -131,12 +135,12 @@ class Wires:
         self.load_busy: dict[str, int] = {}  # what the load added to busy(), once it has ended
         self.busy_at_load_end: Counter[str] = Counter()
         self._inject = False
-        self._bandwidth = plan.trial.network.bandwidth
+        self._departures = Departures(plan, nodes)
         self._peers = Peers(0, ())
         self._speakers: dict[str, frozenset[int]] = {}
         self._addresses: dict[str, Address] = {}
         self._conditions = Conditions()
-        self._outbox = Outbox(plan, nodes, self.tap)
+        self._outbox = Outbox(plan, nodes, self.tap, self._departures)
         self._mourned: set[tuple[str, int]] = set()
         self._closed = False
 
@@ -151,10 +155,8 @@ class Wires:
         self.door.close()
 
     def busy(self) -> Counter[str]:
-        """:attr:`..links.inject.Injector.busy` of each link that ends here."""
-        names = self._names
-        links = self._injectors.items() if self._bandwidth else ()
-        return Counter({f"{names[source]}>{names[target]}": link.busy for (source, target), link in links})
+        """The ns of work that this host has given each card and link with a bandwidth."""
+        return self._departures.pipes.busy()
 
     def _add_injector(self, here: int, there: int) -> Injector:
         trial, source, target = self._plan.trial, self._names[here], self._names[there]
@@ -164,7 +166,8 @@ class Wires:
         latency = latency_between(trial.network, start, end, to_client)
         rng = Random(f"{trial.seed}/link/{source}/{target}")
         tally = self.tallies.of(between_servers=not to_client)
-        injector = Injector(latency, trial.network, rng, self._replays.of(latency), tally)
+        pipes = self._departures.pipes.arriving(source, target)
+        injector = Injector(latency, trial.network, rng, self._replays.of(latency), tally, pipes)
         self._injectors[here, there] = injector
         if self._reliable:
             self._streams[here, there] = Stream(
@@ -193,13 +196,14 @@ class Wires:
             if known is not None and known.address.life < address.life:
                 known.close()
                 known = None
-            if known is None and any(name in self._routes for name in address.nodes):
+            neighbour = self._departures.meet(address)
+            if known is None and (neighbour or any(name in self._routes for name in address.nodes)):
                 self._connect(address)
 
     def _connect(self, address: Address) -> None:
         self.outbound[address.host] = self._link(self, address)
         self._outbox.queues[address.host] = []
-        for name in address.nodes:
+        for name in self._routes.keys() & address.nodes:
             self._routes[name].link = address.host
         self._set_ways()
 
@@ -214,7 +218,7 @@ class Wires:
         troubled = any(not self._nodes.keys().isdisjoint(targets) for targets in conditions.links.values())
         # What a fault has held up on a reliable link must not be overtaken after it.
         held = self._reliable and any(injector.held for injector in self._injectors.values())
-        self._inject = troubled or held or not is_plain(self._plan.trial.network)
+        self._inject = troubled or held or self._departures.limited or not is_plain(self._plan.trial.network)
 
     def _set_ways(self) -> None:
         ways: dict[str, Way] = {
@@ -256,12 +260,16 @@ class Wires:
                 for number in speakers.intersection(self._decoder.gone(body)):
                     self._disconnected(self._names[number])
                 return
-            entries = self._decoder.entries(kind, body)
+            if kind == USED:
+                self._departures.told(stream, stamp, *self._decoder.used(body))
+                return
+            entries, waits = self._decoder.queued(body) if kind == QUEUED else (self._decoder.entries(kind, body), [])
         except BadFrame as error:
             self._undecodable(stream, error)
             return
         if not speakers.issuperset(map(_source, entries)):
             said = len(entries)
+            waits = [wait for entry, wait in zip(entries, waits, strict=False) if entry[0] in speakers]
             entries = [entry for entry in entries if entry[0] in speakers]
             self.stale += said - len(entries)  # sent in another's name
         if kind == PLAIN and not self._inject:
@@ -271,27 +279,30 @@ class Wires:
             return
         sent = stamp if stream.same_clock else monotonic_ns()
         arrived = 0
-        for source, target, message in entries:
+        for (source, target, message), wait in zip(entries, waits or repeat(0), strict=False):
             node = self._local.get(target)
             if node is None:
                 self.stale += 1
             else:
-                arrived += self._injected(node, source, message, sent)
+                arrived += self._injected(node, source, message, sent, wait)
         if arrived:
             self._to_handle(len(body))
 
-    def _injected(self, node: LocalNode, source: int, message: Any, sent: int) -> int:
-        """How many copies of the message arrive at once; otherwise it arrives later, or never."""
+    def _injected(self, node: LocalNode, source: int, message: Any, sent: int, wait: int) -> int:
+        """How many copies of the message arrive at once; otherwise it arrives later, or never.
+
+        ``wait``: the ns for which it waits for bandwidth at its sender's end.
+        """
         injector = self._injectors.get((source, node.number)) or self._add_injector(source, node.number)
         name = self._names[source]
         kind = SEALED if type(message) is Sealed else MESSAGE
-        if injector.plain and not (self._reliable and injector.held):
+        if injector.plain and not (wait or (self._reliable and injector.held)):
             self._arrive(node, kind, name, message)
             return 1
         if self._reliable:
-            self._send_reliably(injector, node, source, kind, message, sent)
+            self._send_reliably(injector, node, source, kind, message, sent, wait)
             return 0
-        arrivals = injector.arrivals(sent, size_received(message) if self._bandwidth else 0)
+        arrivals = injector.arrivals(sent, size_received(message) if injector.pipes else 0, None, wait)
         if not arrivals:
             self._drop(node, name, node.name)
             self._note_loss(node, source, message)
@@ -315,7 +326,9 @@ class Wires:
         node.counters[OVERFLOWED] += 1
         self._note_loss(node, source, message)
 
-    def _send_reliably(self, link: Injector, node: LocalNode, source: int, kind: int, message: Any, sent: int) -> None:
+    def _send_reliably(
+        self, link: Injector, node: LocalNode, source: int, kind: int, message: Any, sent: int, wait: int
+    ) -> None:
         name, size = self._names[source], size_received(message)
         if link.refuses():
             self._drop(node, name, node.name)
@@ -325,7 +338,7 @@ class Wires:
         else:
             link.held += size
             delayed = link, size, node, kind, name, message, node.life
-            self._streams[source, node.number].send(link.queued(sent, size), delayed)
+            self._streams[source, node.number].send(link.queued(sent, size, wait), delayed)
 
     def _streamed(self, when: int | None, delayed: tuple[Any, ...]) -> None:
         """``delayed``: the arguments of :meth:`_delayed`."""
@@ -426,10 +439,12 @@ class Wires:
                     nowhere += 1
                     continue
                 to_servers += route.to_server
+                entry, now = (number, route.number, message), monotonic_ns()
                 if self._cut(node.name, to):
+                    self._departures.message(entry, now, cut=True)
                     self._drop(node, node.name, to)
                 elif route.local is not None:
-                    self._injected(route.local, number, message, monotonic_ns())
+                    self._injected(route.local, number, message, now, self._departures.message(entry, now))
         if to_servers:
             node.counters[TO_SERVERS] += to_servers
         if to_servers + nowhere < len(sends):

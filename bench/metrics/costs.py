@@ -1,0 +1,68 @@
+"""What each server spent and each link carried during the load, as the columns of a frame and as metrics."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Sequence
+from itertools import pairwise
+from typing import Any
+
+from ..network.placement import regions_of
+from ..trial import LinkCost, Result
+from ..units import seconds
+
+NODE_METRICS = ("cpu_s", "core_share", "messages", "bytes", "syncs")
+LINK_METRICS = ("messages", "bytes")
+NODE_NAMES = ("node", "region", "leader")
+LINK_NAMES = ("source", "target", "source_region", "target_region")
+BETWEEN_SERVERS, BETWEEN_REGIONS = "load.bytes", "bytes_between_regions"
+BETWEEN_REGIONS_PER_S = f"{BETWEEN_REGIONS}_per_s"
+
+
+def main_leader(result: Result) -> str:
+    """The server that led for the longest part of the load; empty if none did."""
+    starts = [min(max(0.0, each.at_s), result.duration_s) for each in result.leaders]
+    led: defaultdict[str, float] = defaultdict(float)
+    for each, (start, end) in zip(result.leaders, pairwise([*starts, result.duration_s]), strict=True):
+        led[each.node] += end - start
+    return max(led, key=led.__getitem__, default="")
+
+
+def node_rows(result: Result) -> list[dict[str, Any]]:
+    """:data:`NODE_NAMES` and :data:`NODE_METRICS` of each server. What was not measured is None."""
+    regions = {f"n{at}": name for at, name in enumerate(regions_of(result.spec.network, result.nodes), 1)}
+    regions |= {link.source: link.source_region for link in result.links}  # real servers may share a host
+    rows, leader = [], main_leader(result)
+    for node in sorted(result.costs, key=lambda name: (len(name), name)):
+        cost = result.costs[node]
+        cpu_s = None if cost.load_cpu is None else cost.load_cpu * result.duration_s
+        numbers = cpu_s, cost.load_cpu, cost.load_messages, cost.load_bytes, cost.load_fsyncs
+        values = node, regions.get(node, ""), node == leader, *numbers
+        rows.append(dict(zip((*NODE_NAMES, *NODE_METRICS), values, strict=True)))
+    return rows
+
+
+def link_rows(result: Result) -> list[dict[str, Any]]:
+    """:data:`LINK_NAMES` and :data:`LINK_METRICS` of each link that carried anything."""
+    return [{name: getattr(link, name) for name in (*LINK_NAMES, *LINK_METRICS)} for link in result.links]
+
+
+def traffic(links: Sequence[LinkCost], length: int, *, complete: bool) -> dict[str, float]:
+    """The bytes between servers and between regions in a load of ``length`` ns, as far as they were measured.
+
+    Unless ``links`` is ``complete``, a kind of link of which it has none was not observed.
+    """
+    if not links or any(link.bytes is None for link in links):
+        return {}
+    found: dict[str, float] = {}
+    servers = [link.bytes or 0 for link in links if _is_server(link.source) and _is_server(link.target)]
+    if servers or complete:
+        found[BETWEEN_SERVERS] = sum(servers)
+    if any(link.source_region for link in links):
+        found[BETWEEN_REGIONS] = sum(link.bytes or 0 for link in links if link.source_region != link.target_region)
+        found[BETWEEN_REGIONS_PER_S] = found[BETWEEN_REGIONS] / seconds(length)
+    return found
+
+
+def _is_server(end: str) -> bool:
+    return end == "servers" or (end.startswith("n") and end[1:].isdecimal())
