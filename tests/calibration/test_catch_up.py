@@ -9,6 +9,7 @@ import pytest
 
 from bench.metrics.catch_up import LAG
 from bench.results.figure import figure_of
+from tests.toys.links import narrow_links
 
 from .systems import run
 
@@ -48,9 +49,8 @@ def test_a_restarted_server_gains_on_the_log_by_the_spare_bandwidth(down_s: floa
     """
     size, delay_s, heartbeat_s = 10_000, 0.001, 0.005
     found = catch_up_s(
-        latency=delay_s,
+        **narrow_links(3 * RATE * size, f"{delay_s}s"),
         value_bytes=size,
-        bandwidth=3 * RATE * size,
         duration=0.5 + 1.75 * down_s,
         fault=f"crash follower at 500ms for {down_s}s",
         param={"heartbeat_s": heartbeat_s, "max_entries": 1},

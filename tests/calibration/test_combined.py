@@ -21,8 +21,8 @@ from .systems import SIMULATED, run
 
 BRIEF = "pause n1 at 200ms for 5ms every 500ms"
 SEARCH = {"seeds": 1, "runtime": "sim", "jobs": 1, "nodes": 1, "arrival": "constant", "invariants": False}
-NARROW = {"bandwidth": 500_000, "value_bytes": 10_000, "workload": "write-only"}
-"""Each link carries 50 writes per second."""
+NARROW = {"bandwidth": 1_000_000, "value_bytes": 10_000, "workload": "write-only"}
+"""A card carries 50 writes per second to each of two other servers."""
 HASTY = {"retry_s": 0.01}
 """A client of ``leaderless`` repeats a write before it has crossed such a link, and each copy is replicated."""
 
@@ -70,7 +70,7 @@ def test_a_collapse_is_overload(rate: int, service_s: float, duration: int, faul
     assert (result.overloaded, result.exit_code()) == (True, 3)
 
 
-@pytest.mark.parametrize(("rate", "bandwidth"), [(35, 500_000), (8, 50_000)])
+@pytest.mark.parametrize(("rate", "bandwidth"), [(35, 1_000_000), (8, 100_000)])
 def test_a_link_that_retransmissions_swamp_is_overload(rate: int, bandwidth: int) -> None:
     result, _ = run("leaderless", rate=rate, param=HASTY, duration=8, **{**NARROW, "bandwidth": bandwidth})
     assert (result.overloaded, result.checks["liveness"]) == (True, "unknown")

@@ -17,6 +17,7 @@ from bench.report.sentences.capacity import doubts
 from bench.sweep import SweepResult
 from bench.sweep.capacity import RESOLUTION
 from tests.effort import amount
+from tests.toys.links import narrow_links
 
 from . import model
 from .agreement import Comparison
@@ -124,8 +125,9 @@ def test_a_search_finds_the_capacity_or_says_why_not(number: int) -> None:
         assert found == pytest.approx(right, rel=0.1 + chance) or "too short" in said
 
 
-LINKS = {"value_bytes": 10_000, "bandwidth": 1e6, "workload": "write-only", "arrival": "constant", "duration": 3}
-"""Each link carries 100 writes per second."""
+LINKS = {"value_bytes": 10_000, "workload": "write-only", "arrival": "constant", "duration": 3}
+NARROW = 1e6
+"""Each link of that bandwidth carries 100 of these writes per second."""
 REPLICATED = ("raft", "paxos", "vr", "zab", "chain", "primary")
 NEGLIGIBLE = [
     f"{fault} at {at}ms for 1ms{repeat}"
@@ -145,7 +147,8 @@ def combinations(count: int, *choices: Sequence[Any]) -> list[tuple[Any, ...]]:
     ("protocol", "rate", "delay", "fault"), combinations(amount(150, share=25), REPLICATED, RATES, DELAYS, NEGLIGIBLE)
 )
 def test_a_negligible_fault_changes_no_verdict(protocol: str, rate: int, delay: str, fault: str) -> None:
-    calm, disturbed = (run(protocol, rate=rate, latency=delay, fault=each, **LINKS)[0] for each in ([], [fault]))
+    options = LINKS | narrow_links(NARROW, delay)
+    calm, disturbed = (run(protocol, rate=rate, fault=each, **options)[0] for each in ([], [fault]))
     assert calm.overloaded or rate < 100
     assert calm.verdict != "invalid"
     assert (disturbed.verdict, disturbed.overloaded) == (calm.verdict, calm.overloaded)
@@ -153,7 +156,7 @@ def test_a_negligible_fault_changes_no_verdict(protocol: str, rate: int, delay: 
 
 @pytest.mark.parametrize("rate", range(107, 122, 2))
 def test_an_overload_is_found_although_it_deposes_the_leader(rate: int) -> None:
-    found = run("primary", rate=rate, latency="20ms", **LINKS)[0]
+    found = run("primary", rate=rate, **narrow_links(NARROW, "20ms"), **LINKS)[0]
     assert found.unavailable_s, "the full link held up the primary's heartbeats"
     assert found.overloaded
 
@@ -162,5 +165,6 @@ def test_an_overload_is_found_although_it_deposes_the_leader(rate: int) -> None:
     ("protocol", "delay", "fault"), combinations(amount(24, share=12), REPLICATED, DELAYS, NEGLIGIBLE)
 )
 def test_a_negligible_fault_changes_no_capacity(protocol: str, delay: str, fault: str) -> None:
-    calm, disturbed = (searched(protocol, latency=delay, fault=each, **LINKS)[0] for each in ([], [fault]))
+    options = LINKS | narrow_links(NARROW, delay)
+    calm, disturbed = (searched(protocol, fault=each, **options)[0] for each in ([], [fault]))
     assert disturbed == pytest.approx(calm, rel=RESOLUTION)

@@ -16,6 +16,7 @@ import click
 import bench
 from bench.trial import Result
 from protocols.registry import load
+from tests.toys.links import narrow_links
 
 TABLE = Path(__file__).with_suffix(".md")
 CONSENSUS = ("raft", "paxos", "vr", "zab", "epaxos", "pbft")
@@ -47,7 +48,7 @@ def conditions(protocol: str) -> dict[str, dict[str, Any]]:
         "jitter": {"latency": "lognormal(5ms,0.5)"},
         "2% loss": {"loss": 0.02, "reliable": False},
         "20% loss": {"loss": 0.2, "reliable": False},
-        "narrow link": {"latency": "lognormal(10ms,0.3)", "bandwidth": "500kB", "value_bytes": "2kB", **writes},
+        "narrow link": {**narrow_links(500_000, "lognormal(10ms,0.3)"), "value_bytes": "2kB", **writes},
         "slow disk": {"fault": f"slow-disk {follower} by 20ms at 0s for 2s"},
         "dead follower": {"fault": dead},
         "dead follower, 5% loss": {

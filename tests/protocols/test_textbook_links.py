@@ -13,6 +13,7 @@ import pytest
 import bench
 from bench.trial import Result
 from protocols.registry import MODULES, load
+from tests.toys.links import narrow_links
 
 from .performance import nodes
 
@@ -82,14 +83,15 @@ def test_the_reads_of_a_primary_do_not_wait_for_its_syncs() -> None:
 @pytest.mark.parametrize("protocol", tolerating(NARROW_LINK))
 def test_a_link_that_is_60_percent_full_sustains_its_load(protocol: str, latency: str) -> None:
     """A value takes 2 ms on a link and queues for about as long, which is less than half the delay of a hop."""
-    offered = {"latency": latency, "value_bytes": "2kB", "rate": 300}
-    assert run(protocol, bandwidth="1MB", **offered).served_s.p50 <= 1.5 * run(protocol, **offered).served_s.p50
+    offered = {"value_bytes": "2kB", "rate": 300}
+    narrow, wide = run(protocol, **narrow_links(1e6, latency), **offered), run(protocol, latency=latency, **offered)
+    assert narrow.served_s.p50 <= 1.5 * wide.served_s.p50
 
 
 @pytest.mark.parametrize("protocol", ["raft", "paxos", "vr", "zab", "chain", "primary", "groupreplication"])
 def test_it_does_so_when_values_queue_for_longer_than_a_heartbeat(protocol: str) -> None:
     """A value takes 30 ms on each of at most three links, and the four hops take 40 ms."""
-    result = run(protocol, latency="lognormal(10ms,0.3)", bandwidth="1MB", value_bytes="30kB", rate=20, duration=10)
+    result = run(protocol, **narrow_links(1e6, "lognormal(10ms,0.3)"), value_bytes="30kB", rate=20, duration=10)
     assert result.served_s.mean < 2 * 0.13
 
 

@@ -151,8 +151,10 @@ def test_a_study_says_so_too(island: Path, tmp_path: Path) -> None:
 
 
 def test_a_choice_of_nodes_says_that_bandwidth_is_per_link(tmp_path: Path) -> None:
-    for name, values, said in (("nodes", [3, 5], True), ("max_entries", [8, 16], False)):
-        swept = bench.run_sweep("raft", {name: values}, out=tmp_path / name, bandwidth="1MB", **QUICK)
+    per_link, card = {"network": Network(bandwidth=1e6)}, {"bandwidth": "1MB"}
+    cases = ("nodes", [3, 5], per_link, True), ("max_entries", [8, 16], per_link, False), ("nodes", [3, 5], card, False)
+    for number, (name, values, limit, said) in enumerate(cases):
+        swept = bench.run_sweep("raft", {name: values}, out=tmp_path / str(number), **limit, **QUICK)
         assert ("not per network card" in answer(swept)) == said
 
 

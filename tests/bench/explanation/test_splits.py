@@ -151,12 +151,12 @@ def test_a_request_that_was_held_up_shows_its_try_and_its_timer() -> None:
 
 def test_a_full_link_has_its_bytes_by_type_of_message() -> None:
     def explained(rate: int) -> Explanation:
-        trial = light("raft", write_share=1, rate=rate, duration=1, clients=2, value_bytes=10_000, bandwidth="1MB")
+        trial = light("raft", write_share=1, rate=rate, duration=1, clients=2, value_bytes=10_000, bandwidth="2MB")
         return explain_results([run_trial(trial)[0]])
 
     link = explained(120).links["raft"]
-    assert link.sizes["AppendEntries"] == pytest.approx(120 * 10_000, rel=0.15)
-    assert link.share == pytest.approx(sum(link.sizes.values()) / 1e6)
+    assert link.sizes["AppendEntries"] == pytest.approx(2 * 120 * 10_000, rel=0.15)
+    assert link.share == pytest.approx(sum(link.sizes.values()) / 2e6)
     assert not explained(20).links
 
 

@@ -35,9 +35,9 @@ def limit(result):
 def test_a_link_is_as_busy_as_the_bytes_of_the_load_make_it(run, runtime):
     # Heartbeats queue behind the preloaded values, which must not depose the leader.
     load = {"rate": 25, "write_share": 1, "value_bytes": 20_000, "preload": True}
-    result = run("raft", runtime, bandwidth=1e6, param={"election_timeout_s": (1, 2)}, **load)
-    assert result.utilization["link"].share == pytest.approx(25 * 20_000 / 1e6, abs=0.06)
-    assert result.utilization["link"].name.startswith(f"{result.leaders[0].node}>n")
+    result = run("raft", runtime, bandwidth=2e6, param={"election_timeout_s": (1, 2)}, **load)
+    assert result.utilization["link"].share == pytest.approx(2 * 25 * 20_000 / 2e6, abs=0.06)
+    assert result.utilization["link"].name == f"{result.leaders[0].node} outbound"
 
 
 @pytest.mark.live
@@ -52,9 +52,9 @@ def test_a_link_of_a_real_server_is_twice_as_busy_at_half_the_bandwidth(run):
 
 @pytest.mark.parametrize("more", [{}, {"latency": "20ms"}, {"fault": "pause follower at 100ms for 1ms every 300ms"}])
 def test_only_a_full_link_is_the_limit(run, more):
-    half, full = (run("raft", rate=rate, write_share=1, value_bytes=20_000, bandwidth=1e6, **more) for rate in (25, 55))
+    half, full = (run("raft", rate=rate, write_share=1, value_bytes=20_000, bandwidth=2e6, **more) for rate in (25, 55))
     assert limit(half) == UNKNOWN
-    assert limit(full).startswith(f"bandwidth of {full.leaders[0].node}>n")
+    assert limit(full) == f"bandwidth of {full.leaders[0].node} outbound"
 
 
 @pytest.mark.parametrize(("rate", "faults", "share"), [(50, (), 0.5), (110, (), 1), (70, (PAUSES,), 1)])

@@ -214,8 +214,8 @@ def test_a_link_loses_what_was_measured() -> None:
     latency = Empirical((5,), loss=0.2)
     live = Injector(latency, Network(), Random(1))
     simulated = Link(Machine("n2", 1, True, lambda: Node(None), "x"), latency, Network(), Random(1), True)
-    for each in (live, simulated):
-        lost = sum(not each.arrivals(0, 0) for _ in range(5000))
+    for arrivals in (lambda: live.arrivals(0, 0), lambda: simulated.arrivals(0)):
+        lost = sum(not arrivals() for _ in range(5000))
         assert lost / 5000 == pytest.approx(0.2, abs=0.02)
 
 

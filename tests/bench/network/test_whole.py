@@ -145,7 +145,7 @@ def test_regular_pings_of_which_every_second_is_lost_stay_a_loss(tmp_path: Path)
 
 @pytest.mark.parametrize("text", ["100Mbit", "100 Mbit/s", "100Mbps", "100mbit", "0.1Gb/s", "12.5MB/s"])
 def test_bandwidth_may_be_in_bits(text: str) -> None:
-    assert bench.make_trial("raft", bandwidth=text).network.bandwidth == 12.5e6
+    assert bench.make_trial("raft", bandwidth=text).bandwidth == 12.5e6
 
 
 def test_a_word_of_a_label_chooses_a_region(tmp_path: Path) -> None:

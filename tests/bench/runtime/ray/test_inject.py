@@ -10,6 +10,7 @@ from time import monotonic_ns
 
 import pytest
 
+from bench.network.bandwidth import Pipe
 from bench.network.latency import Constant, Uniform
 from bench.network.spec import Network
 from bench.runtime.ray.links.inject import Injector
@@ -56,9 +57,10 @@ def test_faults_come_on_top_and_go_again() -> None:
 
 
 def test_bandwidth_queues_and_fifo_keeps_the_order() -> None:
-    narrow = injector(Network(bandwidth=1e6), Constant(MS))
+    narrow = Injector(Constant(MS), HEALTHY, Random(0), pipes=(Pipe("n2 inbound", 1e6),))
     assert narrow.arrivals(0, 1000) == (2 * MS,)
     assert narrow.arrivals(0, 1000) == (3 * MS,)
+    assert narrow.arrivals(0, 1000, wait=7 * MS) == (8 * MS,), "the sender's card took longer"
     ordered = injector(Network(fifo=True), Uniform(0, 100 * MS))
     arrivals = [ordered.arrivals(sent, 0)[0] for sent in range(100)]
     assert arrivals == sorted(arrivals)

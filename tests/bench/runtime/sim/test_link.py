@@ -7,6 +7,7 @@ from random import Random
 import pytest
 
 from bench.network import Constant, Exponential, Lognormal, Network, Uniform
+from bench.network.bandwidth import Limits, Pipes, passed
 from bench.network.spec import Regions, latency_between
 from bench.runtime.sim.link import Link
 from bench.runtime.sim.machine import Machine
@@ -16,13 +17,15 @@ from tests.toys.worlds import MS, arrive, node, send, world_of
 
 
 def link(network: Network, seed: int = 1) -> Link:
-    return Link(Machine("n2", 1, True, lambda: Node(None), "x"), network.latency, network, Random(seed), True)
+    target = Machine("n2", 1, True, lambda: Node(None), "x")
+    pipes = Pipes(Limits(per_link=network.bandwidth)).of("n1", "n2")
+    return Link(target, network.latency, network, Random(seed), True, arriving=pipes)
 
 
 def test_each_message_is_delayed_independently_so_messages_overtake() -> None:
     """A link is not a 1/latency pipe: a thousand messages are under way at once, and in any order."""
     each = link(Network(latency=Exponential(10 * MS)))
-    arrivals = [each.arrivals(number, 0)[0] for number in range(1000)]
+    arrivals = [each.arrivals(number)[0] for number in range(1000)]
     assert arrivals != sorted(arrivals)
     assert sum(arrivals) / 1000 == pytest.approx(10 * MS, rel=0.15)
     assert max(arrivals) < 150 * MS
@@ -30,7 +33,7 @@ def test_each_message_is_delayed_independently_so_messages_overtake() -> None:
 
 def test_a_fifo_link_keeps_the_order_of_sending() -> None:
     each = link(Network(latency=Exponential(10 * MS), fifo=True, duplication=0.2))
-    arrivals = [at for number in range(1000) for at in each.arrivals(number, 0)]
+    arrivals = [at for number in range(1000) for at in each.arrivals(number)]
     assert arrivals == sorted(arrivals)
 
 
@@ -61,21 +64,25 @@ def test_the_two_directions_are_two_links() -> None:
 
 def test_loss_and_duplication_happen_as_often_as_asked() -> None:
     each = link(Network(latency=Constant(5), loss=0.2, duplication=0.1))
-    copies = [len(each.arrivals(0, 0)) for _ in range(20_000)]
+    copies = [len(each.arrivals(0)) for _ in range(20_000)]
     assert copies.count(0) / 20_000 == pytest.approx(0.2, abs=0.02)
     assert copies.count(2) / (20_000 - copies.count(0)) == pytest.approx(0.1, abs=0.02)
 
 
 def test_a_copy_has_a_delay_of_its_own() -> None:
     each = link(Network(latency=Uniform(0, 100 * MS), duplication=0.9))
-    pairs = [arrivals for _ in range(100) if len(arrivals := each.arrivals(0, 0)) == 2]
+    pairs = [arrivals for _ in range(100) if len(arrivals := each.arrivals(0)) == 2]
     assert sum(first != second for first, second in pairs) > 70
 
 
 def test_bandwidth_queues_one_message_behind_the_other_and_the_delay_comes_on_top() -> None:
     each = link(Network(latency=Constant(10 * MS), bandwidth=1e6))  # 1 byte a microsecond
-    assert [each.arrivals(0, 1000)[0] for _ in range(3)] == [11 * MS, 12 * MS, 13 * MS]
-    assert each.arrivals(50 * MS, 1000) == (61 * MS,), "an idle link does not save up"
+
+    def arrival(at: int) -> int:
+        return each.arrivals(at, lambda: passed(each.arriving, at, 1000, at))[0]
+
+    assert [arrival(0) for _ in range(3)] == [11 * MS, 12 * MS, 13 * MS]
+    assert arrival(50 * MS) == 61 * MS, "an idle link does not save up"
 
 
 def test_a_cut_loses_what_is_sent_and_not_what_is_under_way() -> None:
@@ -101,7 +108,7 @@ def test_a_slow_link_adds_to_the_delay() -> None:
     each.extra.append(lambda: 1000)
     each.settle()
     assert not each.plain
-    assert each.arrivals(0, 0) == (1105,)
+    assert each.arrivals(0) == (1105,)
 
 
 @pytest.mark.parametrize(

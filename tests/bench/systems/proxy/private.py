@@ -9,6 +9,7 @@ from collections.abc import Iterator
 from contextlib import ExitStack, closing, contextmanager
 from itertools import permutations
 
+from bench.network.bandwidth import Limits
 from bench.network.latency import Constant, Latency
 from bench.network.spec import Network
 from bench.runtime.ray.orders import LinkTrouble
@@ -46,7 +47,8 @@ class PrivateNetwork:
         latencies = dict.fromkeys(permutations(MEMBERS, 2), latency)
         self.relays: dict[str, RelayProcess] = {}
         for name, here in MACHINES.items():
-            plan = Plan(TOKEN, name, "127.0.0.1", here, ADDRESSES, latencies, Network(bandwidth=bandwidth), 1, segments)
+            limits = Limits(cards=dict.fromkeys(MEMBERS, bandwidth) if bandwidth else {})
+            plan = Plan(TOKEN, name, "127.0.0.1", here, ADDRESSES, latencies, Network(), 1, segments, limits)
             self.relays[name] = stack.enter_context(closing(RelayProcess(plan)))
         self.entrances = {name: words for each in self.relays.values() for name, words in each.entrances.items()}
         for relay in self.relays.values():

@@ -13,6 +13,7 @@ from protocols.consensus.zab.config import ServerConfig
 from protocols.consensus.zab.messages import Ack, NewEpoch, NewLeader, Ping, Transaction
 from protocols.requests import Cas
 from protocols.statemachine import Command
+from tests.toys.links import narrow_links
 
 from ..group import MS
 from ..mistakes import make_mistake
@@ -157,5 +158,5 @@ def test_a_follower_that_lags_behind_a_narrow_link_completes_the_next_quorum(see
     """The load takes 60% of the link, which leaves no room for pages that are sent twice."""
     load = {"rate": 150, "duration": 7, "value_bytes": 2000, "write_share": 1, "seed": seed}
     faults = ["crash follower at 0.5s for 1s", "crash leader at 3s"]
-    result = bench.run_trial("zab", latency="10ms", bandwidth="500kB", fault=faults, **load).result
+    result = bench.run_trial("zab", **narrow_links(500_000, "10ms"), fault=faults, **load).result
     assert (result.verdict, result.failures) == ("valid", {})
