@@ -53,7 +53,7 @@ def bottleneck(failed: Result, held: Result, round_trip_s: float, cores: int) ->
     if WORK in saturated:
         return SERVICE_TIME
     if LINK in saturated:
-        return f"bandwidth of {saturated[LINK]}"
+        return f"bandwidth of {_first_full(failed, held)}"
     cpu, machines = _process_cpu(failed), machines_of(failed, cores)
     node = _saturated({name: used / _usable_cores(failed, name, machines) for name, used in cpu.items()})
     full = _full(failed, machines)
@@ -77,6 +77,14 @@ def bottleneck(failed: Result, held: Result, round_trip_s: float, cores: int) ->
     if (node := _saturated(cpu)) and cpu[node] <= ONE_CORE:
         return f"CPU of {node}"
     return ROUND_TRIP if _clients_waited_for_the_network(failed, round_trip_s) else UNKNOWN
+
+
+def _first_full(failed: Result, held: Result) -> str:
+    """The card or link that gave out. The retries that follow an overload may fill another one even more."""
+    before, rates = held.utilization.get(LINK), (failed.spec.workload.rate, held.spec.workload.rate)
+    if before is not None and rates[0] and rates[1] and before.share * rates[0] / rates[1] >= BUSY:
+        return before.name
+    return failed.utilization[LINK].name
 
 
 def _lacked_connections(failed: Result, held: Result) -> bool:

@@ -17,7 +17,7 @@ from ..runtime.conventions import is_users
 from ..subject import Subject, subject_of
 from ..trial import Trial
 from ..trial.durations import Duration, durations, step_s
-from ..trial.links import limits_of
+from ..trial.links import sending_s
 from ..trial.mutation import brought
 from ..trial.params import build_configs, server_configs
 from ..trial.timing import work_s
@@ -48,8 +48,6 @@ DELIVERIES, CHEAP_RATE = 10_000, 50.0
 """Requests per second times servers. Below the second rate, a large cluster's idle time costs more than requests."""
 COPIED_BYTES = 20_000_000
 """Bytes of values per second, over all servers."""
-HEADER_BYTES = 200
-"""Bytes that a request puts on a link beside its value."""
 PER_OUTAGE = 20
 """Requests that should be due in the shortest outage in question. The longest of 1,000 random gaps is seven means."""
 
@@ -199,8 +197,7 @@ def _unsaturated_rate(cell: _Cell, trip_s: float) -> float:
         if "keys" in trial.derived_values:  # it may have been given the many keys of another cell
             load = msgspec.structs.replace(load, keys=Workload().keys)
         busy_s = busiest_share(load) * (busy_s + turn_trips * (trip_s + 2 * highest_loss(network) * RESEND_S))
-    if narrowest := limits_of(trial).narrowest:
-        busy_s = max(busy_s, trial.nodes * (load.value_bytes + HEADER_BYTES) / narrowest)
+    busy_s = max(busy_s, sending_s(trial))
     return UTILIZATION / busy_s if busy_s else math.inf
 
 

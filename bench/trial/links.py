@@ -12,6 +12,8 @@ from ..network.placement import regions_of
 from .harness import LinkCost
 from .spec import Trial
 
+HEADER_BYTES = 200
+"""Bytes that a request puts on a link beside its value."""
 MOST_APART = 32
 """Servers up to which each is an end of its own. The number of links grows with the square, and each is stored."""
 
@@ -38,7 +40,16 @@ def limits_of(trial: Trial, services: Sequence[str] = ()) -> Limits:
     machines = trial.server_machines() if trial.bandwidth or trial.machines else {}
     cards = {name: machine.bandwidth for name, machine in machines.items() if machine.bandwidth}
     between = {} if trial.network.regions is None else trial.network.regions.bandwidths()
-    return Limits(cards, between, trial.network.bandwidth, regions_by_node(trial, services) if between else {})
+    regions = regions_by_node(trial, services) if between else {}
+    used = set(regions.values())
+    between = {pair: rate for pair, rate in between.items() if used.issuperset(pair)}
+    return Limits(cards, between, trial.network.bandwidth, regions)
+
+
+def sending_s(trial: Trial) -> float:
+    """The time for which a request occupies the narrowest card or link if every server gets a copy; else 0."""
+    narrowest = limits_of(trial).narrowest
+    return trial.nodes * (trial.workload.value_bytes + HEADER_BYTES) / narrowest if narrowest else 0.0
 
 
 def ends_of(trial: Trial, services: Sequence[str] = ()) -> dict[str, End]:

@@ -54,7 +54,7 @@ def test_a_link_of_a_real_server_is_twice_as_busy_at_half_the_bandwidth(run):
 def test_only_a_full_link_is_the_limit(run, more):
     half, full = (run("raft", rate=rate, write_share=1, value_bytes=20_000, bandwidth=2e6, **more) for rate in (25, 55))
     assert limit(half) == UNKNOWN
-    assert limit(full) == f"bandwidth of {full.leaders[0].node} outbound"
+    assert bottleneck(full, half, round_trip_s(full.spec), 0) == f"bandwidth of {full.leaders[0].node} outbound"
 
 
 @pytest.mark.parametrize(("rate", "faults", "share"), [(50, (), 0.5), (110, (), 1), (70, (PAUSES,), 1)])

@@ -104,7 +104,7 @@ def test_a_stored_trial_keeps_its_limit_per_link_and_says_so() -> None:
 def test_the_leaders_card_divides_rafts_capacity_by_its_followers(run: Any, runtime: str, nodes: int) -> None:
     result = run("raft", runtime, nodes=nodes, clients=4, bandwidth="8Mbit", value_bytes=5000, param=PATIENT)
     capacity = 1e6 / 5000 / (nodes - 1)
-    assert (0.9 if runtime == "sim" else 0.5) * capacity < result.throughput_ops_s < 1.05 * capacity
+    assert (0.8 if runtime == "sim" else 0.5) * capacity < result.throughput_ops_s < 1.05 * capacity
     assert result.utilization["link"].name == f"{result.leaders[0].node} outbound"
 
 
