@@ -16,6 +16,7 @@ from ..history import FAIL, OK, History
 from ..history.history import CAS, READ, WRITE
 from ..metrics import outage, recovery, tradeoffs
 from ..metrics.overload import overloaded
+from ..metrics.periods import within
 from ..metrics.series import period_of
 from ..metrics.silences import maximal_gap_quantile
 from ..network.spec import has_jitter, loses_messages
@@ -122,9 +123,10 @@ def not_preloaded(trial: Trial, record: RunRecord) -> str:
     """A sentence if preloading gave up, so that the load met other data than was asked for; else empty."""
     load = trial.workload
     stopped = record.cut_short or not record.load_end  # by a program, or by a violation
-    if not load.preload or stopped or (written := keys_preloaded(record.history)) == load.keys:
+    if not load.preload or stopped or (written := keys_preloaded(record.history)) == load.keys_to_preload:
         return ""
-    return f"preloading stopped after {written:,} of {load.keys:,} keys, because no further write was acknowledged"
+    keys = load.keys_to_preload
+    return f"preloading stopped after {written:,} of {keys:,} keys, because no further write was acknowledged"
 
 
 def _only_reads(history: History) -> bool:
@@ -227,9 +229,11 @@ def shortfall(trial: Trial, record: RunRecord, gap: outage.Unavailability | None
     changed = any(fault.kind in LOAD_CHANGES for fault in record.faults)
     rate = trial.workload.rate / 1e9 if changed else record.offered / end
     asked = rate * sum(stop - start for start, stop in calm)
+    history = record.history
+    if trial.workload.trace is not None:  # its rate is uneven
+        asked = np.count_nonzero(within(calm, history.intended)) * record.offered / max(1, record.offered - record.shed)
     if asked < MINIMUM_ASKED:
         return None
-    history = record.history
     ended = np.sort(history.completed[(history.outcome == OK) | (history.outcome == FAIL)])
     answered = sum(int(ended.searchsorted(stop, "right") - ended.searchsorted(start)) for start, stop in calm)
     if answered >= MINIMUM_SHARE * asked - 3 * asked**0.5:

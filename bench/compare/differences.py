@@ -16,6 +16,7 @@ from ..results.grid import axis_title, show
 from ..results.hosts import nodes_per_process
 from ..trial import Result
 from ..units import exact_duration, listed, plural
+from ..workload.recording import Recording
 from .hosts import hosts_differ, hosts_text
 from .sides import Side
 
@@ -165,7 +166,7 @@ def _between(before: Result, after: Result) -> dict[Path, tuple[Any, Any]]:
 def _walk(path: Path, old: Any, new: Any) -> Iterator[tuple[Path, tuple[Any, Any]]]:
     if old == new:
         return
-    if isinstance(old, msgspec.Struct) and type(old) is type(new) and not isinstance(old, get_args(Latency)):
+    if isinstance(old, msgspec.Struct) and type(old) is type(new) and not isinstance(old, Latency | Recording):
         old, new = msgspec.structs.asdict(old), msgspec.structs.asdict(new)
     if isinstance(old, dict) and isinstance(new, dict):
         for name in old | new:
@@ -195,6 +196,8 @@ def _words(field: str, value: Any) -> str:
         return format_latency(value)
     if isinstance(value, get_args(AnyFault)):
         return format_fault(value)
+    if isinstance(value, Recording):
+        return str(value)
     if isinstance(value, msgspec.Struct):
         fields = msgspec.structs.asdict(value).items()
         return ", ".join(f"{axis_title(key)} {_words(f'{field}.{key}', each)}" for key, each in fields)

@@ -3,17 +3,21 @@
 from __future__ import annotations
 
 import codecs
+import io
 from collections.abc import Iterator
 from functools import cached_property
+from itertools import chain
 from pathlib import Path
 from typing import Final, NoReturn
 
 from ..errors import UsageError
 from ..limits import check_nesting
 from ..literal import one_line
-from .unpacking import PIECE, content
+from .unpacking import PIECE, content, streamed
 
 COMMENTS: Final = ("#", "//", ";", "```")
+SAMPLE: Final = 1 << 16
+"""Bytes from which the encoding of a file is detected if it is read in blocks."""
 
 
 def refuse(path: Path | str, line: int, reason: str) -> NoReturn:
@@ -118,6 +122,27 @@ class TextFile:
             UsageError: always.
         """
         refuse(self.path, line, reason)
+
+
+def blocks(path: Path) -> Iterator[str]:
+    """The text of a file that may not fit into memory, whole lines at a time, without the line end between blocks.
+
+    Its beginning decides the encoding. Bytes that are not in it become escapes.
+
+    Raises:
+        UsageError: it is beyond a limit, or compressed and damaged.
+        OSError: it cannot be read.
+    """
+    pieces = streamed(path)
+    first = next(pieces)
+    decoder = codecs.getincrementaldecoder(_encoding(first[:SAMPLE]))("backslashreplace")
+    line_ends, rest = io.IncrementalNewlineDecoder(decoder, translate=True), ""
+    for piece in chain([first], pieces):
+        lines, end, rest = (rest + line_ends.decode(piece)).rpartition("\n")
+        if end:
+            yield _lines_ended(lines)
+    if rest := rest + line_ends.decode(b"", final=True):
+        yield _lines_ended(rest)
 
 
 def _split(text: str) -> Iterator[str]:

@@ -7,12 +7,13 @@ import copy
 import gzip
 import io
 import lzma
+import math
 import tarfile
 import zipfile
 import zlib
 from collections.abc import Callable, Iterator
 from functools import partial
-from itertools import islice
+from itertools import chain, islice
 from pathlib import Path
 from typing import Any, Final
 
@@ -54,6 +55,21 @@ def content(path: Path) -> bytes:
     return data
 
 
+def streamed(path: Path) -> Pieces:
+    """As :func:`content`, piece by piece. They are never all in memory, so only the limits on lines apply."""
+    with path.open("rb") as file:
+        unpack = _unpacker(file.read(512))
+    try:
+        pieces = _pieces(path.open("rb")) if unpack is None else unpack(path.read_bytes())
+        if _unpacker(first := next(pieces, b"")) is not None:  # a tar file in a compressed one
+            first, pieces = content(path), iter(())
+        yield from _within_limits(path, chain([first], pieces), "", most_bytes=math.inf)
+    except _DAMAGED as error:
+        if unpack is None:
+            raise
+        raise UsageError(f"{path} is compressed, and damaged or cut off: {error}") from None
+
+
 def _whole(path: Path, read: Callable[[], Pieces], *, how: str = "", twice: bool = True) -> bytes:
     """All pieces joined. A small file that expands to gigabytes is refused without ever being in memory."""
     kept = io.BytesIO()
@@ -69,9 +85,9 @@ def _whole(path: Path, read: Callable[[], Pieces], *, how: str = "", twice: bool
     return kept.getvalue()
 
 
-def _within_limits(path: Path, pieces: Pieces, how: str) -> Pieces:
+def _within_limits(path: Path, pieces: Pieces, how: str, most_bytes: float = 0) -> Pieces:
     """The same pieces, up to the one that crosses a limit."""
-    most_bytes, longest, most_lines = limits.FILE_BYTES.most, limits.LINE_BYTES.most, limits.LINES.most
+    most_bytes, longest, most_lines = most_bytes or limits.FILE_BYTES.most, limits.LINE_BYTES.most, limits.LINES.most
     size = feeds = returns = objects = length = 0  # length: of the line that the last piece ended in
     for piece in pieces:
         size += len(piece)

@@ -5,15 +5,16 @@ from __future__ import annotations
 import math
 import re
 from bisect import bisect_right
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from math import exp, log1p, trunc
 from random import Random
+from typing import NamedTuple
 
 import msgspec
 
 from ..errors import UsageError, unknown_name
 from ..limits import check_nesting
-from ..units import UnitMissing, parse_duration, rounded_duration, seconds
+from ..units import UnitMissing, parse_duration, parse_share, rounded_duration, seconds
 
 Sampler = Callable[[], int]
 
@@ -182,7 +183,7 @@ def mean_of(latency: Latency) -> float:
     raise TypeError(f"not a latency: {latency!r}")
 
 
-def out_of_range(latency: Latency) -> str:
+def out_of_range(latency: Latency, unit: str = "ns") -> str:
     """Which field of a distribution is out of range, and what is allowed; empty if none is. Parts are not examined."""
     match latency:
         case Mixture(parts):
@@ -194,7 +195,7 @@ def out_of_range(latency: Latency) -> str:
                 return f"samples has {min(samples, default='no delay')}: give one or more delays of at least 0"
             return "" if 0 <= loss <= 1 else f"loss={loss} is out of range: a probability from 0 to 1"
         case Uniform(low, high) if high < low:
-            return f"its upper bound is below its lower bound: high={high} ns must be at least low={low} ns"
+            return f"its upper bound is below its lower bound: high={high} {unit} must be at least low={low} {unit}"
         case Pareto(_, alpha) if alpha <= 0:
             return f"alpha={alpha:g} is out of range: above 0"
     for field, value in msgspec.structs.asdict(latency).items():
@@ -216,39 +217,65 @@ _FORMS = {
 }
 
 
+class Notation(NamedTuple):
+    """What the numbers of a distribution measure.
+
+    Attributes:
+        name: what errors call it.
+        single: a single value in words, with an example.
+        unit: of the numbers that ``quantity`` returns.
+        quantity: reads one value, and calls it by its second argument in an error.
+        forms: an example of each distribution.
+    """
+
+    name: str
+    single: str
+    unit: str
+    quantity: Callable[[str, str], int]
+    forms: Mapping[str, str]
+
+
+_LATENCY = Notation("latency", "a duration (2ms)", "ns", parse_duration, _FORMS)
+
+
 def parse_latency(text: str) -> Latency:
     """Read ``2ms``, ``lognormal(2ms, 0.5)``, ``mix(0.9: 1ms, 0.1: exponential(5ms))`` ...; one-way.
 
     Raises:
         UsageError: with the form that is expected.
     """
-    text = text.strip()
-    check_nesting(text, "latency")
+    return parse_distribution(text, _LATENCY)
+
+
+def parse_distribution(text: str, notation: Notation) -> Latency:
+    """As :func:`parse_latency`, of any quantity."""
+    text, what, forms = text.strip(), notation.name, notation.forms
+    check_nesting(text, what)
     match = re.fullmatch(r"([a-z]+)\s*\((.*)\)", text, re.DOTALL)
     if match is None:
         try:
-            return Constant(parse_duration(text, "latency"))
+            return Constant(notation.quantity(text, what))
         except UnitMissing:
             raise
         except UsageError:
             word = "".join(re.findall(r"^[a-z]+", text))
-            if word in _FORMS:
-                raise UsageError(f"latency {text!r} is malformed: write {_FORMS[word]}") from None
+            if word in forms:
+                raise UsageError(f"{what} {text!r} is malformed: write {forms[word]}") from None
             raise UsageError(
-                f"latency {text!r} is neither a duration (2ms) nor a distribution ({', '.join(sorted(_FORMS))})"
+                f"{what} {text!r} is neither {notation.single} nor a distribution ({', '.join(sorted(forms))})"
             ) from None
     name, body = match[1], match[2]
-    if name not in _FORMS:
-        raise unknown_name("latency distribution", name, _FORMS)
+    if name not in forms:
+        raise unknown_name(f"{what} distribution", name, forms)
     arguments = [part.strip() for part in _split(body)]
     try:
-        latency = _build(name, arguments)
-        if wrong := out_of_range(latency):
+        latency = _build(name, arguments, notation)
+        if wrong := out_of_range(latency, notation.unit):
             raise UsageError(wrong)
         return latency
     except (ValueError, IndexError, UsageError) as error:
         reason = f" ({error})" if isinstance(error, UsageError) else ""
-        raise UsageError(f"latency {text!r} is malformed: write {_FORMS[name]}{reason}") from None
+        raise UsageError(f"{what} {text!r} is malformed: write {forms[name]}{reason}") from None
 
 
 def _split(body: str) -> list[str]:
@@ -262,24 +289,28 @@ def _split(body: str) -> list[str]:
     return [*parts, body[start:]]
 
 
-def _build(name: str, arguments: list[str]) -> Latency:
+def _build(name: str, arguments: list[str], notation: Notation) -> Latency:
     expected = 1 if name in ("constant", "exponential") else 2
     if name != "mix" and len(arguments) != expected:
         raise UsageError(f"it takes {expected} argument{'s' if expected > 1 else ''}, not {len(arguments)}")
     if name == "mix":
         pairs = [part.split(":", 1) for part in arguments]
-        return Mixture(tuple((float(weight), parse_latency(inner)) for weight, inner in pairs))
-    first = parse_duration(arguments[0])
+        return Mixture(tuple((_weight(weight), parse_distribution(inner, notation)) for weight, inner in pairs))
+    first = notation.quantity(arguments[0], notation.name)
     if name == "constant":
         return Constant(first)
     if name == "exponential":
         return Exponential(first)
     if name == "uniform":
-        return Uniform(first, parse_duration(arguments[1]))
+        return Uniform(first, notation.quantity(arguments[1], notation.name))
     if name == "normal":
-        return Normal(first, parse_duration(arguments[1]))
+        return Normal(first, notation.quantity(arguments[1], notation.name))
     number = float(arguments[1])
     return Lognormal(first, number) if name == "lognormal" else Pareto(first, number)
+
+
+def _weight(text: str) -> float:
+    return parse_share(text) if text.strip().endswith("%") else float(text)
 
 
 def _time(ns: float) -> str:

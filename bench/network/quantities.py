@@ -156,10 +156,15 @@ def _numbers_of(cells: Sequence[str], name: str) -> list[float] | None:
     days = _SERIAL[0] <= values[0] and values[-1] < _SERIAL[1] and not unit_of(name) and len(values) > 1
     if days and (step_of(values) < 0.001 or _whole_seconds(values)):  # as seconds, over a thousand of them in one
         return [round(value * DAY, 3) for value, _ in found]
+    factor = time_unit(largest, name)
+    return [value * (unit or factor) / 1e9 for value, unit in found]
+
+
+def time_unit(largest: float, name: str) -> float:
+    """The ns in one unit of a column of plain times with this name; see :func:`seconds_of`."""
     long = next((LONG_UNITS[word] for word in reversed(words(name)) if word in LONG_UNITS), 0)
     by_size = 1 if largest > 1e17 else 1_000 if largest > 1e14 else 1_000_000 if largest > 1e11 else UNITS["s"]
-    factor = by_size if largest > 1e11 else long or unit_of(name) or UNITS["s"]
-    return [value * (unit or factor) / 1e9 for value, unit in found]
+    return by_size if largest > 1e11 and (largest > 1e17 or not unit_of(name)) else long or unit_of(name) or UNITS["s"]
 
 
 def _whole_seconds(days: Sequence[float]) -> bool:

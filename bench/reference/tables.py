@@ -42,7 +42,11 @@ DURATION_FILES = {
     "Exports of dashboards": "durations.exports",
 }
 """Heading -> the module whose docstring says how such a file of measurements is read."""
-INPUT_FILES = {"Measured networks": "network.measured", "Workloads of YCSB": "workload.ycsb"}
+INPUT_FILES = {
+    "Measured networks": "network.measured",
+    "Recorded traces": "workload.trace_file",
+    "Workloads of YCSB": "workload.ycsb",
+}
 """Heading -> the module whose docstring says how such a file is read."""
 
 

@@ -19,6 +19,7 @@ from ..trial import Trial
 from ..trial.programs import ProgramSettings, file_name, runs_program, settings_of
 from ..workload.loads import REGISTER, kind_of, served
 from ..workload.maelstrom import KINDS, LIN_KV, PREFIX
+from ..workload.recording import FUNCTIONS
 
 NONE, PARTLY, PERHAPS = "has no effect on", "applies only in part to", "may have no effect on"
 Finding = tuple[str, str] | None
@@ -153,6 +154,15 @@ def _value_bytes(setup: Setup) -> Finding:
     return None if setup.family.values == "bytes" else (NONE, "its clients store each value as a number")
 
 
+def _recorded(setup: Setup) -> Finding:
+    trace, known = setup.trial.workload.trace, dict(setup.trial.workload.mix)
+    assert trace is not None
+    if lacking := [name for name, count in zip(FUNCTIONS, trace.counts, strict=True) if count and name not in known]:
+        return PARTLY, f"each {' or '.join(lacking)} is sent as a write, because not every subject of this run has one"
+    sized = trace.mean_bytes is not None and (setup.real or runs_program(setup.trial))
+    return (PARTLY, found[1]) if sized and (found := _value_bytes(setup)) else None
+
+
 def _keys(setup: Setup) -> Finding:
     kind = KINDS.get(setup.trial.workload.kind)
     if kind is None or kind.keys > 1 or setup.trial.workload.keys == 1:
@@ -241,6 +251,7 @@ RULES: Mapping[str, tuple[str, Rule]] = {
     "workload.mix": ("--mix", _mix),
     "workload.functions": ("the mix of operations", _functions),
     "workload.value_bytes": ("--value-bytes", _value_bytes),
+    "workload.trace": ("the trace", _recorded),
     "params.final_wait_s": ("final_wait_s", _final_wait),
     "params.topology": ("topology", _only_in("broadcast")),
     "params.consistency_models": ("consistency_models", _only_in(*TRANSACTIONS)),
@@ -280,6 +291,7 @@ PROTOCOL_RULES: Mapping[str, Rule] = {
     "workload.keys": _of_keys,
     "workload.distribution": _of_keys,
     "workload.value_bytes": _of_registers,
+    "workload.trace": _recorded,
 }
 """The same for a protocol, simulated or on actors. Its other options apply or are refused (``tests/calibration``)."""
 

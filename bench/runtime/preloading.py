@@ -49,7 +49,7 @@ class Meter:
 
 def preload(world: Loader, trial: Trial, family: Family, say: Callable[[str], None] = lambda text: None) -> None:
     """Write every key, however long that takes, and then let the last writes reach the other replicas."""
-    meter = Meter(trial.workload.keys, say)
+    meter = Meter(trial.workload.keys_to_preload, say)
     limit = max(PATIENCE, timing_of(trial, family).liveness)
     while left := world.write_keys(limit):
         meter.update(left)

@@ -256,7 +256,10 @@ def _rows(result: Result) -> Iterable[tuple[str, str]]:
             yield "", note
     yield from (("placement", each) for each in sharing.cautions([("", [result])]))
     if result.spec.workload.preload:
-        yield "preloaded", f"{plural(result.spec.workload.keys, 'key')} before the load; these writes are not measured"
+        yield (
+            "preloaded",
+            f"{plural(result.spec.workload.keys_to_preload, 'key')} before the load; these writes are not measured",
+        )
     counts = result.operations
     yield "operations", f"{number(counts.ok)} ok, {number(counts.fail)} fail, {number(counts.info)} info"
     yield from _failures(result)

@@ -19,6 +19,8 @@ def check_system(cell: TrialOptions, subject: Subject) -> None:
                 f"{declared[name].words(value)[0]} does not apply to {subject.name}, which is a real server: its "
                 f"options are {taken}, and those of the output"
             )
+    if cell.value_bytes is not None and subject.family.values == "numbers":
+        raise UsageError(f"--value-bytes does not apply to {subject.name}, whose clients store each value as a number")
     if cell.runtime == "sim":
         model = f", or run its model {AKIN[subject.name]!r}" if subject.name in AKIN else ""
         subject.require_simulator(f"use --runtime ray{model}")

@@ -83,7 +83,8 @@ def options_of(trial: Trial, typed: TrialOptions | None = None) -> TrialOptions:
             value = attrgetter(each.into)(trial)
             if name in ALWAYS or value != attrgetter(each.into)(default):
                 values[name] = value
-    values |= _load(trial, default) | _network(trial, typed or TrialOptions()) | _faults(trial) | _parameters(trial)
+    values |= _load(trial, default) | _trace(trial, typed)
+    values |= _network(trial, typed or TrialOptions()) | _faults(trial) | _parameters(trial)
     values["machine"] = tuple(Given(each.of, tuple(values_of(each).items())) for each in trial.machines)
     if trial.connect is not None:
         values["nodes"] = None
@@ -116,6 +117,21 @@ def _load(trial: Trial, default: Trial) -> dict[str, Any]:
     if workload.distribution not in SKEWED:
         values["skew"] = None
     return values | _operations(workload)
+
+
+def _trace(trial: Trial, typed: TrialOptions | None) -> dict[str, Any]:
+    """The options of a replay, in place of those whose values its trace gives."""
+    load = trial.workload
+    if load.trace is None:
+        return {}
+    named = typed.workload if typed is not None and isinstance(typed.workload, str) else load.trace.name
+    return {
+        **dict.fromkeys(("mix", "keys")),
+        "workload": named,
+        "rate": None if load.rate == load.trace.rate else load.rate,
+        "threads": load.threads if load.closed else None,
+        "preload": None if load.preload or not load.trace.existing else False,
+    }
 
 
 def _unasked(trial: Trial) -> Derived:

@@ -97,6 +97,11 @@ def derive(trials: Sequence[Trial], aim: Aim, fixed: Derived, *, live: bool = Fa
     if duration is None and (timed := [each for each in cells if "duration" in each[0].derived_values]):
         least_s = max(_least_s(trials, live), _for_requests_s(timed, rate, aim))
         duration = nanoseconds(_rounded_up(max(_duration_s(trial, needs, least_s) for trial, needs in timed)))
+        if not aim.throughput and (replay := _replay([trial for trial, _ in timed])):
+            only_replays = all(each.workload.trace and not (each.faults or _is_endless(each)) for each, _ in timed)
+            duration = (
+                replay if only_replays and replay > max(each.warmup for each, _ in timed) else max(duration, replay)
+            )
     return Derived(duration=duration, rate=rate, keys=keys)
 
 
@@ -163,6 +168,12 @@ def _for_requests_s(cells: Sequence[tuple[Trial, Needs]], derived_rate: float | 
         return 0.0
     highest = max(rate or _closed_rate(*cell) for rate, cell in zip(rates, cells, strict=True))
     return min(SPARE * max(REQUESTS, aim.requests) / highest, LONGEST_FOR_REQUESTS_S)
+
+
+def _replay(trials: Sequence[Trial]) -> int:
+    """The ns in which a trace is replayed once; 0 without any. As for requests, the fastest replay decides."""
+    loads = (trial.workload for trial in trials)
+    return min((int(each.trace.requests * 1e9 / each.rate) for each in loads if each.trace and each.rate), default=0)
 
 
 def _closed_rate(trial: Trial, needs: Needs) -> float:

@@ -183,7 +183,7 @@ def _cheap_rate(cell: _Cell, failover_s: float) -> float:
     return min([1.0, *cell.trial.speeds.values()]) * min(
         min(OWN_RATE, OWN_OPEN / max(failover_s, 1.0)) if cell.is_ours else modest_rate(failover_s),
         max(CHEAP_RATE, DELIVERIES / nodes),
-        COPIED_BYTES / (cell.trial.workload.value_bytes * nodes),
+        COPIED_BYTES / (cell.trial.workload.mean_bytes * nodes),
     )
 
 

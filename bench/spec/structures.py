@@ -6,6 +6,7 @@ What they import inside their methods would delay the help of a command.
 from __future__ import annotations
 
 import os
+import re
 import shlex
 from abc import abstractmethod
 from collections.abc import Mapping
@@ -16,7 +17,7 @@ from typing import Any
 
 from ..errors import UsageError
 from ..hidden import hide, hide_parameter
-from .scalars import Choice, Text, Time, Type, invalid, is_number, plain, with_unit
+from .scalars import Choice, Size, Text, Time, Type, invalid, is_number, plain, with_unit
 
 GENERAL, NONE = "general", "none"
 """The values of ``--nemesis`` for a general mix of faults, and for no random faults."""
@@ -74,6 +75,22 @@ class Delay(Type):
         if isinstance(value, Empirical):
             return f"{value}#{fingerprint(value)[-9:-1]}"
         return value if isinstance(value, str) else format_latency(value)
+
+
+class ValueSizes(Size):
+    """One size, or as text a distribution of sizes; see :mod:`bench.workload.sizes`."""
+
+    takes = "a whole number of bytes, a size such as 1KiB, or a distribution such as 'uniform(100, 2kB)'"
+
+    def read(self, given: Any, name: str) -> Any:
+        """See :meth:`.scalars.Type.read`."""
+        from ..workload.sizes import parse_sizes
+
+        if not isinstance(given, str) or not re.search(r"[(x]", given):
+            return super().read(given, name)
+        if not (sizes := parse_sizes(given)).varies:
+            return sizes.mean
+        return re.sub(r"([,:]|(?<=\d)x)", r"\1 ", "".join(given.split())).replace("x ", " x ")
 
 
 class NameOrObject(Type):

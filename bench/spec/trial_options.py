@@ -14,7 +14,7 @@ from .. import limits
 from . import machines
 from .declaration import CONDITION, SETTING, Layer, option
 from .machines import TYPES, Given, MachineText
-from .scalars import Bandwidth, Choice, Flag, Megabytes, Number, Seconds, Share, Size, Text, Time, Whole
+from .scalars import Bandwidth, Choice, Flag, Megabytes, Number, Seconds, Share, Text, Time, Whole
 from .structures import (
     GENERAL,
     Delay,
@@ -28,6 +28,7 @@ from .structures import (
     RandomFaults,
     Regions,
     Service,
+    ValueSizes,
     Variable,
 )
 
@@ -110,7 +111,7 @@ class TrialOptions(Layer):
         default="poisson", axis=CONDITION, into="workload.arrival",
     )
     workload: str | Workload | None = option(
-        LOAD, NamedWorkload(), "Workload, such as ycsb-a, queue or bank, or a property file of YCSB.",
+        LOAD, NamedWorkload(), "Workload, such as ycsb-a, queue or bank, a recorded trace, or a property file of YCSB.",
         default="the protocol's own", axis=CONDITION, files=True, rivals=("mix",),
     )
     mix: tuple[tuple[str, float], ...] | None = option(
@@ -155,9 +156,11 @@ class TrialOptions(Layer):
         "overwrites the oldest key, which then counts as the newest. Needs --key-draw ycsb.",
         default="0", axis=CONDITION,
     )
-    value_bytes: int | None = option(
-        LOAD, Size(), "Size of a value: bytes, or as in 1KiB (1,024) or 1kB (1,000).",
-        default="16", axis=CONDITION, into="workload.value_bytes", real=False,
+    value_bytes: int | str | None = option(
+        LOAD, ValueSizes(),
+        "Size of a value: bytes, as in 1KiB (1,024) or 1kB (1,000), or a distribution, such as "
+        '"mix(99%: 100, 1%: 200kB)".',
+        default="16, or those of a trace", axis=CONDITION, into="workload.value_bytes",
     )
     preload: bool | None = option(
         LOAD, Flag(),

@@ -18,6 +18,7 @@ from ..spec.sharing import Shared, outlasting, shared_by
 from ..spec.sweep_options import Options
 from ..summary.aim import aim_of
 from ..trial import Trial
+from ..trial.capacity import MAX, RATE
 from ..trial.derived import Derived, derived_text
 from ..units import listed
 
@@ -29,6 +30,8 @@ def shared_by_cells(sweep: Sweep, options: Options, plain: Sequence[Cell], fault
     """What the cells of a run have in common. ``plain`` are those cells before ``faults`` are added."""
     metrics = [(sweep.metric, None), *((each.metric, each.at_most) for each in sweep.thresholds)]
     aim, trials = aim_of(options.want or sweep.want, metrics), list(_stand_ins(plain, faults))
+    if any(cell.point.get(RATE) == MAX for cell in plain):
+        aim = aim._replace(throughput=True)
     of_baseline = options.derived or Derived()
     if _goes_beyond_baseline(options, plain, faults, trials):
         of_baseline = kept(of_baseline, shared_by(trials, aim, live=bool(options.live)).values, aim)

@@ -49,7 +49,7 @@ def in_flight(trial: Trial, family: Family) -> InFlight:
         waits_s = _waits_s(trial, family)
         wanted = InFlight(math.ceil(Rates(load.rate, trial.faults).peak * waits_s), f"or {waits_s:.3g} s of load")
     memory = limits.IN_FLIGHT_BYTES
-    fitting = max(1, trial.generators) * max(1, memory.most // (REQUEST_BYTES + 2 * load.value_bytes))
+    fitting = max(1, trial.generators) * max(1, memory.most // (REQUEST_BYTES + 2 * load.mean_bytes))
     if wanted.most > fitting:
         return InFlight(fitting, _memory_reason(memory.most))
     spare = min(MAX_OPEN, fitting // SPARE_PART)

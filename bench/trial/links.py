@@ -49,7 +49,7 @@ def limits_of(trial: Trial, services: Sequence[str] = ()) -> Limits:
 def sending_s(trial: Trial) -> float:
     """The time for which a request occupies the narrowest card or link if every server gets a copy; else 0."""
     narrowest = limits_of(trial).narrowest
-    return trial.nodes * (trial.workload.value_bytes + HEADER_BYTES) / narrowest if narrowest else 0.0
+    return trial.nodes * (trial.workload.mean_bytes + HEADER_BYTES) / narrowest if narrowest else 0.0
 
 
 def ends_of(trial: Trial, services: Sequence[str] = ()) -> dict[str, End]:

@@ -274,8 +274,8 @@ class Trial(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=Tru
             limits.OPERATIONS.check_total(round(self.requests), parts)
             if self.runtime == "sim":  # where all that is written stays in one process
                 writes = self.requests * (1 - dict(load.functions or load.mix).get("read", 0))
-                parts += f" with values of {load.value_bytes:,} bytes"
-                limits.DATA_BYTES.check_total(round(writes * load.value_bytes), parts)
+                parts += f" with values of {load.mean_bytes:,} bytes"
+                limits.DATA_BYTES.check_total(round(writes * load.mean_bytes), parts)
         if self.nemesis is not None:
             parts = f"a nemesis with an interval of {self.nemesis.interval / 1e9:g} s for a duration of {seconds:g} s"
             limits.FAULTS.check_total(self.duration // max(1, self.nemesis.interval), parts)

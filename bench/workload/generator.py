@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from bisect import bisect_right
 from collections import deque
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from itertools import accumulate, pairwise
 from math import log
 from random import Random
@@ -25,6 +25,7 @@ from ..faults.load import Rates
 from ..history import FAIL, INFO, NEVER, NIL, NOTHING, OK, History, HistoryBuilder
 from ..history.history import CAS, READ, WRITE
 from .choosing import check_deletes, conflict_chooser, effective_mix, key_chooser
+from .sizes import SMALLEST, parse_sizes
 from .spec import FUNCTIONS, Call, Workload
 
 SECOND = 1_000_000_000
@@ -128,6 +129,7 @@ class Load:
         "_script",
         "_seen",
         "_served",
+        "_size_of",
         "_step",
         "_time",
         "_value",
@@ -180,7 +182,11 @@ class Load:
         self._draw_key = key_chooser(workload, keys)
         self._key_of_client = None if conflicts is None else conflict_chooser(workload, conflicts, keys)
         self._names = [f"k{index}" for index in range(workload.keys)]
-        self._padding = bytes(workload.value_bytes - 8)
+        self._padding = bytes(workload.mean_bytes - SMALLEST)
+        self._size_of: Callable[[int, int], int] | None = None  # from a value's number and key, if sizes differ
+        if (sizes := parse_sizes(workload.value_bytes)).varies:
+            size_of = sizes.drawn(seed)
+            self._size_of = lambda number, key: size_of(number)
         self._seen = [NIL] * workload.keys
         self._previous = [NIL] * workload.keys
         # what the liveness phase writes is none of the script's values, and no other generator's
@@ -360,13 +366,17 @@ class Load:
             request = Delete(self._names[key])
             code = WRITE
         else:
-            value = argument.to_bytes(8, "big") + self._padding
+            value = self._padded(argument, key)
             if code == WRITE:
                 request = Write(self._names[key], value)
             else:
-                believed = None if expected == NIL else expected.to_bytes(8, "big") + self._padding
+                believed = None if expected == NIL else self._padded(expected, key)
                 request = Cas(self._names[key], believed, value)
         return self._open_row(code, key, argument, expected, client, intended, now), request
+
+    def _padded(self, number: int, key: int) -> bytes:
+        padding = self._padding if self._size_of is None else bytes(self._size_of(number, key) - SMALLEST)
+        return number.to_bytes(SMALLEST, "big") + padding
 
     def _open_row(self, code: int, key: int, argument: int, expected: int, client: int, intended: int, now: int) -> int:
         """The operation begins; its id."""
@@ -479,3 +489,13 @@ class Load:
     def history(self) -> History:
         """What was recorded so far, in order of invocation."""
         return self.builder.build()
+
+
+class PresentLoad(Load):
+    """Registers whose compare-and-sets always expect a value."""
+
+    __slots__ = ()
+
+    def _expected(self, key: int) -> int:
+        expected = super()._expected(key)
+        return 0 if expected == NIL else expected

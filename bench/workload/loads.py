@@ -20,7 +20,7 @@ from ..checkers.table import model_named
 from ..errors import UsageError, unknown_name
 from ..faults.load import Rates, load_changes
 from ..faults.spec import AnyFault
-from ..history import NIL, NOTHING, OK, History
+from ..history import NOTHING, OK, History
 from ..history.details import frozen, packed
 from ..history.history import READ, WRITE, Detail
 from ..history.operations import MISSING
@@ -28,10 +28,11 @@ from ..history.readers.columns import operations_of
 from . import maelstrom
 from .choosing import effective_mix
 from .closed import ClosedLoad, can_draw_ahead
-from .generator import MAX_OPEN, Load, OpenRow, Part
+from .generator import MAX_OPEN, Load, OpenRow, Part, PresentLoad
 from .kind import Draws, Kind, Mix
 from .presets import PRESETS
 from .registry import KINDS, kind_named
+from .replay import PresentTraceLoad, TraceLoad
 from .spec import FUNCTIONS, Call, Workload
 
 REGISTER = "register"
@@ -127,7 +128,7 @@ def only_reads(workload: Workload, family: Family) -> bool:
     kind = kind_of(workload, family)
     asked = workload.mix if kind.name == REGISTER else workload.functions
     reads = bool(asked) and all(function in kind.reads for function, share in asked if share)
-    return reads and not workload.script and kind.preloads in served(kind, family)
+    return reads and not (workload.script or workload.trace) and kind.preloads in served(kind, family)
 
 
 def mix_of(workload: Workload, kind: Kind, functions: tuple[str, ...]) -> Mix:
@@ -245,22 +246,14 @@ def make_load(
     if kind.name == REGISTER:
         made = ClosedLoad if ahead and can_draw_ahead(workload) else Load
         made = made if family.expects_absence else PresentLoad
+        if workload.trace is not None:
+            made = TraceLoad if family.expects_absence else PresentTraceLoad
         load = made(workload, seed, duration, functions, max_open=max_open, part=part)
     else:
         load = KindLoad(workload, seed, duration, functions, max_open=max_open, part=part, kind=kind, params=params)
     if workload.rate and (changes := load_changes(faults)):
         load.rates = Rates(workload.rate, changes)
     return load
-
-
-class PresentLoad(Load):
-    """Registers whose compare-and-sets always expect a value."""
-
-    __slots__ = ()
-
-    def _expected(self, key: int) -> int:
-        expected = super()._expected(key)
-        return 0 if expected == NIL else expected
 
 
 class KindLoad(Load):

@@ -10,12 +10,13 @@ import msgspec
 from .. import limits
 from ..errors import UsageError, unknown_name
 from .presets import PRESETS
+from .recording import FUNCTIONS as FUNCTIONS
+from .recording import Recording
+from .sizes import SMALLEST, parse_sizes
 
 if TYPE_CHECKING:
     from .kind import Kind
 
-FUNCTIONS = ("read", "write", "cas", "delete")
-"""What a mix may ask for. A history has a delete as a write of nil."""
 LEAST_RATE = 1e-100
 """Far below any real rate. The gaps between arrivals, and a ramp's multiple of the rate, must not overflow."""
 DISTRIBUTIONS = ("uniform", "zipfian", "hotspot", "latest", "sequential")
@@ -82,7 +83,8 @@ class Workload(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
         kind: the kind of workload: ``register``, ``queue``, ``transactions`` ... (``bench list workloads``). Empty:
             the protocol's own, unless ``mix`` says otherwise than it does by itself.
         functions: of another kind than registers: function -> share; empty: the kind's default mix.
-        value_bytes: size of a value, at least 8; every written value is unique in its trial.
+        value_bytes: size of a value, at least 8, or a distribution such as ``uniform(100, 2kB)``; every written value
+            is unique in its trial.
         script: operations at their times, in order of time; the mix is then only that of the liveness phase.
         conflict_share: of registers: this share of requests goes to ``k0``, and the other keys are divided among the
             clients. :func:`.shares.with_conflicts` sets it and ``keys``.
@@ -90,6 +92,7 @@ class Workload(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
         key_draw: ``ycsb`` draws ``zipfian`` and ``latest`` as YCSB does. With None, they follow a plain Zipf law.
             If a workload file only implied it, a copy with another ``skew`` or without skewed keys has None.
         insert_share: with that draw, this share of the writes are inserts, which take the keys in turn.
+        trace: recorded requests, which give the times, the operations, the keys and perhaps the sizes.
     """
 
     clients: int = 8
@@ -100,7 +103,7 @@ class Workload(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
     distribution: str = "uniform"
     skew: float = 0.99
     mix: tuple[tuple[str, float], ...] = PRESETS["register"]
-    value_bytes: int = 16
+    value_bytes: int | str = 16
     kind: str = ""
     functions: tuple[tuple[str, float], ...] = ()
     script: tuple[Call, ...] = ()
@@ -108,6 +111,7 @@ class Workload(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
     preload: bool = False
     key_draw: str | None = None
     insert_share: float = 0.0
+    trace: Recording | None = None
 
     def __post_init__(self) -> None:
         """A draw that a file only implied gives way to a skew or a distribution with which YCSB cannot draw."""
@@ -124,6 +128,25 @@ class Workload(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
     def draws_as_ycsb(self) -> bool:
         """Whether :attr:`key_draw` is YCSB's."""
         return self.key_draw == YCSB
+
+    @property
+    def mean_bytes(self) -> int:
+        """The mean size of a value."""
+        recorded = self.trace and self.trace.mean_bytes
+        return max(SMALLEST, recorded) if recorded else parse_sizes(self.value_bytes).mean
+
+    @property
+    def largest_bytes(self) -> int:
+        """The size that no value exceeds."""
+        recorded = self.trace and self.trace.largest_bytes
+        return max(SMALLEST, recorded) if recorded else parse_sizes(self.value_bytes).largest
+
+    @property
+    def keys_to_preload(self) -> int:
+        """How many keys, from the first, are written before the load."""
+        if not self.preload:
+            return 0
+        return self.keys if self.trace is None else self.trace.existing
 
     def validate(self) -> None:
         """Raise :class:`UsageError` naming the first field that is out of range."""
@@ -143,10 +166,11 @@ class Workload(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
             raise unknown_name("key distribution", self.distribution, DISTRIBUTIONS)
         if not 0 < self.skew < 2:
             raise UsageError(f"skew {self.skew:g} is out of range: above 0 and below 2")
-        if self.value_bytes < 8:
+        if isinstance(self.value_bytes, int) and self.value_bytes < SMALLEST:
             raise UsageError(f"value_bytes {self.value_bytes} is out of range: at least 8, to hold a unique number")
         self._check_conflicts()
         self._check_draw()
+        self._check_trace()
         self._check_limits()
         self._validate_mix(self.mix, FUNCTIONS)
         if self.kind in ("", "register"):
@@ -187,6 +211,17 @@ class Workload(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
         if self.draws_as_ycsb and self.skew != YCSB_SKEW:
             raise UsageError(f"skew {self.skew:g} needs --key-draw plain: YCSB's exponent is always {YCSB_SKEW}")
 
+    def _check_trace(self) -> None:
+        if self.trace is None:
+            return
+        if self.script or self.kind not in ("", "register"):
+            raise UsageError(f"the trace {self.trace.name} is of registers: leave out the script or the other kind")
+        if self.keys != self.trace.keys:
+            raise UsageError(
+                f"keys {self.keys} does not apply to the trace {self.trace.name}: it has {self.trace.keys}"
+            )
+        limits.OPERATIONS.check_total(self.trace.requests, f"the trace {self.trace.name}")
+
     def _check_limits(self) -> None:
         limits.CLIENTS.check(self.clients)
         limits.THREADS.check(self.threads)
@@ -194,13 +229,13 @@ class Workload(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
         limits.THREADS.check_total(threads, f"{self.clients:,} clients with {self.threads:,} threads each")
         limits.RATE.check(self.rate or 0)
         limits.KEYS.check(self.keys)
-        limits.VALUE_BYTES.check(self.value_bytes)
+        limits.VALUE_BYTES.check(self.largest_bytes, "the largest value" if isinstance(self.value_bytes, str) else "")
         if self.closed:
-            parts = f"{threads:,} threads with a value of {self.value_bytes:,} bytes each"
-            limits.DATA_BYTES.check_total(threads * self.value_bytes, parts)
+            parts = f"{threads:,} threads with a value of {self.mean_bytes:,} bytes each"
+            limits.DATA_BYTES.check_total(threads * self.mean_bytes, parts)
         if self.preload:
-            parts = f"{self.keys:,} preloaded keys with a value of {self.value_bytes:,} bytes each"
-            limits.DATA_BYTES.check_total(self.keys * self.value_bytes, parts)
+            parts = f"{self.keys_to_preload:,} preloaded keys with a value of {self.mean_bytes:,} bytes each"
+            limits.DATA_BYTES.check_total(self.keys_to_preload * self.mean_bytes, parts)
         limits.OPERATIONS.check_total(len(self.script), "the script")
         limits.check_depth([call.argument for call in self.script], "an argument in the script")
 

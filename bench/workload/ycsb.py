@@ -7,6 +7,7 @@ option of the command overrides the file.
 |---|---|---|
 | ``recordcount`` | none | ``--keys`` |
 | ``fieldcount`` times ``fieldlength`` | 10 times 100 | ``--value-bytes`` |
+| ``fieldlengthdistribution`` | constant | the distribution of each field: ``uniform``, ``zipfian`` or ``histogram`` |
 | ``readproportion`` | 0.95 | reads |
 | ``updateproportion`` | 0.05 | writes of the whole value |
 | ``insertproportion`` | 0 | writes of existing keys; with YCSB's draw, of the oldest (``--insert-share``) |
@@ -29,6 +30,7 @@ from __future__ import annotations
 import difflib
 import math
 import re
+import shlex
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 from pathlib import Path
@@ -41,6 +43,7 @@ from ..network.tables import opened
 from ..units import listed
 from .choosing import HOT_KEYS, HOT_SHARE
 from .query import LONGEST
+from .sizes import SMALLEST
 from .spec import DISTRIBUTIONS, SKEWED, YCSB, Implied
 
 PROPORTIONS = {"read": 0.95, "update": 0.05, "insert": 0.0, "scan": 0.0, "readmodifywrite": 0.0}
@@ -49,10 +52,11 @@ FUNCTIONS = {"read": "read", "update": "write", "insert": "write", "readmodifywr
 WITH_SCANS = {"scan": "scan", "update": "put", "insert": "put"}
 USED = (
     "workload", "recordcount", "fieldcount", "fieldlength", "requestdistribution", "threadcount", "target",
+    "fieldlengthdistribution", "minfieldlength", "fieldlengthhistogram",
     *(f"{name}proportion" for name in PROPORTIONS),
 )  # fmt: skip
 ALWAYS = {
-    "readallfields": "true", "writeallfields": "true", "fieldlengthdistribution": "constant",
+    "readallfields": "true", "writeallfields": "true",
     "hotspotdatafraction": str(HOT_KEYS), "hotspotopnfraction": str(HOT_SHARE), "maxscanlength": str(LONGEST),
     "minscanlength": "1", "scanlengthdistribution": "uniform", "insertstart": "0",
 }  # fmt: skip
@@ -65,7 +69,8 @@ OVERRIDDEN_BY = {
     "rate": ("threads",),
 }
 """The options that replace one that the file would set, besides that option itself."""
-SMALLEST = 8
+FIELD_LENGTHS = {"constant": "", "uniform": "uniform", "zipfian": "zipf", "histogram": "mix"}
+"""YCSB's distributions of the length of a field, and our names for them."""
 CORE = {
     "ycsb-a": ("zipfian", {"read": 0.5, "update": 0.5}),
     "ycsb-b": ("zipfian", {"read": 0.95, "update": 0.05}),
@@ -123,7 +128,7 @@ def _translated(file: _File, given: Collection[str], key_draw: str | None) -> Tr
         "distribution": file.distribution() if is_open("distribution") else None,
         "key_draw": Implied.YCSB if as_ycsb else None,
         "insert_share": round(inserts / (inserts + shares.get("update", 0.0)), 6) if as_ycsb and inserts else None,
-        "value_bytes": None if "scan" in shares else max(SMALLEST, file.record_bytes()),
+        "value_bytes": file.sizes() if is_open("value_bytes") and "scan" not in shares else None,
         "clients": file.count("threadcount", 0) or None,
         "rate": max(0, file.number("target", 0, least=-math.inf)) or None,
         "preload": True,
@@ -154,7 +159,7 @@ def _read(path: Path) -> dict[str, Property]:
 
 def _typed(option: str, value: object) -> str:
     flag = f"--{option.replace('_', '-')}"
-    return flag if value is True else f"{flag} {str(value).removesuffix('.0')}"
+    return flag if value is True else f"{flag} {shlex.quote(str(value).removesuffix('.0'))}"
 
 
 def _approximations(file: _File, shares: Mapping[str, float]) -> list[str]:
@@ -213,6 +218,33 @@ class _File:
 
     def record_bytes(self) -> int:
         return self.count("fieldcount", 10) * self.count("fieldlength", 100)
+
+    def sizes(self) -> int | str:
+        """The size of a record, as ``--value-bytes`` takes it."""
+        name = self.text("fieldlengthdistribution", "constant")
+        if name not in FIELD_LENGTHS:
+            self.refuse(
+                "fieldlengthdistribution", f"is invalid; {unknown_name('distribution', name[:60], FIELD_LENGTHS)}"
+            )
+        if name == "constant":
+            return max(SMALLEST, self.record_bytes())
+        ends = f"{self.count('minfieldlength', 1)}, {self.count('fieldlength', 100)}"
+        field = f"{FIELD_LENGTHS[name]}({self._histogram() if name == 'histogram' else ends})"
+        return field if (fields := self.count("fieldcount", 10)) == 1 else f"{fields} x {field}"
+
+    def _histogram(self) -> str:
+        """The parts of a mixture. YCSB's file has the size of a block, then the count of each bucket from 0."""
+        file = Path(self.text("fieldlengthhistogram", "hist.txt"))
+        source = opened(file if file.exists() else self.path.parent / file)
+        rows = []
+        for line, text in source.lines():
+            if not (row := re.fullmatch(r"(\d{1,9})\s+(\d{1,18})" if rows else r"(BlockSize)\s+(\d{1,9})", text)):
+                source.refuse(line, "write BlockSize and a size in the first line, then a bucket and its count in each")
+            rows.append(row)
+        if not (total := sum(int(row[2]) for row in rows[1:])):
+            raise UsageError(f"{source.path} has no bucket with a count above 0")
+        block, counted = int(rows[0][2]), (row for row in rows[1:] if int(row[2]))
+        return ", ".join(f"{int(row[2]) / total:.12g}: {(int(row[1]) + 1) * block}" for row in counted)
 
     def distribution(self) -> str:
         name = self.text("requestdistribution", "uniform")

@@ -131,7 +131,7 @@ def with_faults(trial: Trial, faults: Iterable[AnyFault]) -> Trial:
 
 def with_calls(trial: Trial, calls: Iterable[Call]) -> Trial:
     """The trial with exactly these operations as its load, which no surge or ramp changes any more."""
-    workload = msgspec.structs.replace(trial.workload, rate=None, script=tuple(calls))
+    workload = msgspec.structs.replace(trial.workload, rate=None, script=tuple(calls), trace=None)
     return msgspec.structs.replace(trial, workload=workload, faults=injected(trial.faults))
 
 

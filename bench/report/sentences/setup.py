@@ -24,6 +24,7 @@ from ...trial.mutation import brought
 from ...units import exact_duration, plural
 from ...workload.kind import Mix
 from ...workload.loads import REGISTER, kind_of, mix_of, served
+from ...workload.spec import Workload
 from ..tables.model import number_text, seconds_text, world
 
 FAULTS_SHOWN = PROTOCOLS_SHOWN = 6
@@ -39,7 +40,8 @@ def _load(trial: Trial) -> str:
         return f"{clients} of {load.threads} threads, closed loops: each begins its next operation when one is answered"
     if load.rate is None:
         return f"{clients}, closed loop: each sends its next operation when the last is answered"
-    return f"{clients}, open loop: {number_text(load.rate)} operations per second, {load.arrival} arrivals"
+    arrivals = load.arrival if load.trace is None else "recorded"
+    return f"{clients}, open loop: {number_text(load.rate)} operations per second, {arrivals} arrivals"
 
 
 def family_of(trial: Trial) -> Family | None:
@@ -65,6 +67,8 @@ def operations_text(trial: Trial) -> str:
     skew = f" ({load.skew:g})" if load.distribution in ("zipfian", "latest") else ""
     distribution = f"YCSB's {load.distribution}" if load.draws_as_ycsb else f"{load.distribution}{skew}"
     keys = f"{load.keys} key{'s' if load.keys != 1 else ''}, {distribution}"
+    if load.trace is not None:
+        keys = f"{load.trace}, on {plural(load.keys, 'key')}"
     if load.conflict_share is not None:
         keys = f"{load.conflict_share * 100:g}% on one key, and the rest on each client's own keys"
     keys += ", preloaded" * load.preload
@@ -75,7 +79,13 @@ def operations_text(trial: Trial) -> str:
         return f"{mix}; {keys}; {of}"
     if subject_of(trial.protocol).takes_bin or family.values == "numbers":
         return f"{mix}; {keys}; whole numbers as values"
-    return f"{mix}; {keys}" + f"; values of {load.value_bytes} bytes" * (family.values == "bytes")
+    return f"{mix}; {keys}" + f"; values of {_sizes(load)}" * (family.values == "bytes")
+
+
+def _sizes(load: Workload) -> str:
+    if load.trace is not None and load.trace.mean_bytes is not None:
+        return f"{load.mean_bytes:,} bytes on average, and at most {load.largest_bytes:,}"
+    return f"{load.value_bytes} bytes"
 
 
 def differing_loads(trials: Iterable[Trial]) -> list[str]:

@@ -108,7 +108,7 @@ class Simulation:
         self._equip_servers()
         self.services = () if family.resource is None else (RESOURCE,)
         self.world.limit(limits_of(trial, self.services))
-        self.world.expect(trial.workload.value_bytes, trial.nodes)
+        self.world.expect(trial.workload.largest_bytes, trial.nodes)
         for machine in self.world.machines.values():
             machine.clock.offset, machine.clock.rate = next(clocks)
             machine.clock.uncertainty = trial.clock_offset
@@ -242,7 +242,7 @@ class Simulation:
         return all(machine.name in ready for machine in self.world.servers)
 
     def _write_every_key(self) -> None:
-        self._preload = Preload(self.load, self.trial.workload.keys)
+        self._preload = Preload(self.load, self.trial.workload.keys_to_preload)
         for client in range(len(self.world.clients)):
             self._write_key(client)
         preload(self, self.trial, self.family)
@@ -488,7 +488,7 @@ def simulate(
     with infrequent_gc():
         world = partial(World, hashing=hashing)
         simulation = Simulation(trial, family, server_config, client_config, world, audits=audits)
-        simulation.meter = None if progress is None else Meter(trial.workload.keys, progress)
+        simulation.meter = None if progress is None else Meter(trial.workload.keys_to_preload, progress)
         record = simulation.run()
         simulation.world.dismantle()
         vars(simulation).clear()

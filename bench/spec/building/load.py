@@ -20,6 +20,8 @@ from ...workload.shares import mix_of_writes, with_conflicts
 from ...workload.spec import PLAIN, SKEWED, Workload
 from ..trial_options import TrialOptions, flag
 from . import programs
+from .traces import replaying
+from .workload_file import trace_named
 
 CONTRADICTED = {"write_share": ("workload", "mix"), "conflict_share": ("keys", "distribution", "skew", "zipf")}
 """The options that each share would contradict."""
@@ -67,6 +69,10 @@ def _operations(options: TrialOptions, subject: Subject) -> Workload:
     """The workload with the operations that the options ask for, before the other options change it."""
     if options.workload is None and options.mix is None and options.write_share is None:
         return Workload()
+    if (found := trace_named(options.workload)) is not None:
+        workload = replaying(found.recording, options, subject.family)
+        _check_served(workload, subject.family)
+        return workload
     workload = _named(options.workload, subject) if isinstance(options.workload, str) else options.workload
     workload = workload or Workload()
     if options.mix is not None:

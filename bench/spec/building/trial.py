@@ -30,6 +30,7 @@ from .load import workload_of
 from .machines import with_machines
 from .network import names_measurements, network_from, with_regions
 from .places import with_places
+from .traces import with_needed_requests
 
 MOST_SIGMA, MOST_BYTE_NS = 5, 1_000_000
 
@@ -60,6 +61,7 @@ def finished(trial: Trial, options: TrialOptions, subject: Subject) -> Trial:
     if options.arrival is not None and trial.workload.rate is None:
         raise UsageError("--arrival applies only to an open loop: give --rate too")
     trial = replace(trial, faults=scheduled(options, subject, trial))
+    trial = with_needed_requests(trial, options, family)
     check_leader_region(trial, family)
     if trial.faults:
         subject.check_schedule(trial, trial.faults, remedy="raise --duration")

@@ -12,6 +12,7 @@ from ...workload import ycsb
 from ...workload.loads import other_mixes
 from ...workload.maelstrom import WORKLOADS
 from ...workload.presets import PRESETS
+from ...workload.trace_file import TraceFile, read_trace
 from ..trial_options import TrialOptions, flag
 
 
@@ -19,8 +20,13 @@ def names_file(workload: object) -> bool:
     """Whether ``--workload`` names a file. The name of a workload wins over a file of that name."""
     if not isinstance(workload, str) or workload in PRESETS or workload in WORKLOADS:
         return False
-    looks_like_one = os.path.exists(workload) or os.sep in workload or workload.endswith(".properties")
+    looks_like_one = os.path.exists(workload) or os.sep in workload or workload.endswith((".properties", ".csv"))
     return looks_like_one and workload not in other_mixes() and workload not in plugins.names("workloads")
+
+
+def trace_named(workload: object) -> TraceFile | None:
+    """The recorded trace that ``--workload`` names, if it names one."""
+    return read_trace(Path(str(workload))) if names_file(workload) else None
 
 
 def expanded(options: TrialOptions) -> TrialOptions:
@@ -36,10 +42,14 @@ def expanded(options: TrialOptions) -> TrialOptions:
         return options
     for name in given.keys() & {"mix", "write_share"}:
         raise UsageError(f"give --workload or {flag(name)}, not both")
+    if trace_named(options.workload) is not None:
+        return options
     translated = ycsb.translate(Path(str(options.workload)), given, options.key_draw)
     return options.without(["workload"]).over(TrialOptions.read(translated.options))
 
 
 def workload_notes(workload: str, given: Collection[str], key_draw: str | None = None) -> tuple[str, ...]:
     """What a workload file stands for. ``given`` names the options that are set."""
+    if (found := trace_named(workload)) is not None:
+        return found.notes
     return ycsb.translate(Path(workload), given, key_draw).notes if names_file(workload) else ()

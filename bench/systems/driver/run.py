@@ -277,7 +277,7 @@ class SystemRun:
 
     def _prepare_load(self) -> None:
         if self.trial.workload.preload:
-            self.say(f"preloading {self.trial.workload.keys:,} keys")
+            self.say(f"preloading {self.trial.workload.keys_to_preload:,} keys")
             preload(self, self.trial, self.family, self.say)
         self._wait(self.roll_call.before_load())
         self._wait(self.observer.begin())

@@ -20,6 +20,8 @@ END_HEADERS, PADDED = 4, 8
 CANCEL = 8
 PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
 FIRST_WINDOW = 65_535
+LARGEST_FRAME = 16_384
+"""Bytes of a frame that every server of HTTP/2 accepts (RFC 9113, section 4.2)."""
 GRANT = 1 << 24
 """The bytes that the server may send before it is granted as many again."""
 PREFIX = 5
@@ -58,9 +60,9 @@ class Grpc(Multiplexed):
         self._write(PREFACE + frame(SETTINGS, 0, 0) + frame(WINDOW_UPDATE, 0, 0, GRANT.to_bytes(4, "big")))
 
     def call(self, headers: bytes, message: bytes, hear: Hear, token: Any) -> bool:
-        """Make a call with the headers of :func:`method`, unless the connection is closing or its window is full."""
+        """Make a call with the headers of :func:`method`, unless it is too large for a frame or cannot be sent now."""
         size = PREFIX + len(message)
-        if size > self._window:
+        if size > min(self._window, LARGEST_FRAME):
             return False
         self._window -= size
         stream = self._stream = self._stream + 2

@@ -17,12 +17,17 @@ PUT, RANGE, TXN = (method(f"/etcdserverpb.KV/{name}") for name in ("Put", "Range
 
 
 def stored(value: bytes) -> bytes:
-    """A value as etcd holds it."""
-    return b"%016d" % int.from_bytes(value[:8], "big")
+    """A value as etcd holds it: its number in as many digits as it has bytes, and at least 16."""
+    return (b"%016d" % int.from_bytes(value[:8], "big")).zfill(len(value))
+
+
+def loaded(digits: bytes) -> bytes:
+    """The number of a value that etcd held."""
+    return int(digits.lstrip(b"0") or b"0").to_bytes(8, "big")
 
 
 def _found(answer: Any) -> bytes | None:
-    return int(answer.kvs[0].value).to_bytes(8, "big") if answer.kvs else None
+    return loaded(answer.kvs[0].value) if answer.kvs else None
 
 
 class ShortEtcd(ShortPath):

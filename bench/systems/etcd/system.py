@@ -20,7 +20,7 @@ from ..locks.holders import LOCK_ALLOWS, Library, lock_promises
 from .existing import Channels, ExistingEtcd
 from .grpc import Grpc
 from .program import ERRORS, ETCD, PEER, connect, url
-from .short_path import ShortEtcd, stored
+from .short_path import ShortEtcd, loaded, stored
 
 MEMBER = "member"
 HEARTBEAT_S = 0.1
@@ -191,10 +191,12 @@ class EtcdClient:
         """See :class:`..interface.Asked`. A compare-and-set returns what it found, and can expect a missing key."""
         match request:
             case Read(key):
-                found = await self.read(key)
-                return None if found is None else found.to_bytes(8, "big")
+                local = self._reads_locally()
+                found = await self._ask(lambda channel: channel.get(key.encode(), serializable=local), reads=True)
+                return None if found is None else loaded(found.value)
             case Write(key, value):
-                return await self.write(key, int.from_bytes(value[:8], "big"))
+                await self._ask(lambda channel: channel.put(key.encode(), stored(value)))
+                return None
             case Cas(key, expected, value):
                 return await self._swap(key.encode(), expected, stored(value))
         raise Refused(f"etcd is not asked for {type(request).__name__}")
@@ -210,20 +212,10 @@ class EtcdClient:
         swapped, told = await self._ask(lambda channel: channel.transaction([holds], [put], [get]))
         if swapped:
             return expected
-        return int(told[0][0][0]).to_bytes(8, "big") if told[0] else None
+        return loaded(told[0][0][0]) if told[0] else None
 
     def _reads_locally(self) -> bool:
         return self._cluster.settings.reads == "serializable" and not self._cluster.load_over
-
-    async def read(self, key: str) -> int | None:
-        """The number that the key holds; None if it is absent."""
-        local = self._reads_locally()
-        found = await self._ask(lambda channel: channel.get(key.encode(), serializable=local), reads=True)
-        return None if found is None else int(found.value)
-
-    async def write(self, key: str, value: int) -> None:
-        """Store the number under the key."""
-        await self._ask(lambda channel: channel.put(key.encode(), b"%016d" % value))
 
     async def close(self) -> None:
         """Do nothing: the cluster owns the channels."""
@@ -270,7 +262,7 @@ DECLARED: Declared[EtcdSettings, EtcdCluster] = Declared(
     allows=allows,
     per_server=("election_timeout_s",),
     failover_s=lambda settings: 2 * settings.election_timeout_s,
-    values="numbers",
+    values="bytes",
     capabilities=Capabilities(
         member_links=True, client_links=True, machines=True, packet_links=True, power_loss=True, generators=True
     ),

@@ -191,7 +191,7 @@ def _declared(
         failover_s=failover_s,
         per_server=tuple(name for name in defaults if name != TIMEOUT),
         background=tuple(name for name in defaults if name.endswith("_s") and name != TIMEOUT),
-        values="numbers",
+        values="bytes",
         capabilities=Capabilities(
             client_links=True,
             packet_links=True,

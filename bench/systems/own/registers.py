@@ -28,6 +28,8 @@ DIGITS = 18
 """A history stores values as signed numbers of 64 bits."""
 UNWRITTEN: int = 10**DIGITS
 """The numbers above it stand for damaged values in a history. No two are equal, or a cas could match one."""
+PLAIN_BYTES = 16
+"""A value of up to this size, which is the default, is only its number, so that a server may store it as one."""
 
 
 class Damaged(Exception):
@@ -35,17 +37,17 @@ class Damaged(Exception):
 
 
 def _text(value: bytes) -> str:
-    """Decimal digits need no escaping in a URL, in JSON or in SQL."""
-    return str(int.from_bytes(value[:8], "big"))
+    """Decimal digits need no escaping in a URL, in JSON or in SQL. Zeros in front give a value its size."""
+    return str(int.from_bytes(value[:8], "big")).zfill(len(value) if len(value) > PLAIN_BYTES else 0)
 
 
 def _value(what: str, found: object) -> bytes | None:
     text = (found.decode(errors="replace") if isinstance(found, bytes) else str(found)).strip()
     if found is None or not text:
         return None
-    if not (text.isascii() and text.isdigit() and len(text) <= DIGITS):
+    if not (text.isascii() and text.isdigit() and len(text.lstrip("0")) <= DIGITS):
         raise Damaged(f"{what} returned {reprlib.repr(found)}, which nobody wrote")
-    return int(text).to_bytes(8, "big")
+    return int(text[-DIGITS:]).to_bytes(8, "big")
 
 
 async def carry_out(calls: Calls, request: Any, session: Session) -> bytes | None:

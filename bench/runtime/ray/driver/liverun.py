@@ -178,7 +178,7 @@ class LiveRun:
         return record
 
     def _write_every_key(self) -> None:
-        self.progress(f"preloading {self.trial.workload.keys:,} keys")
+        self.progress(f"preloading {self.trial.workload.keys_to_preload:,} keys")
         preload(self, self.trial, self.family, self.progress)
         self.watch.enter("counting the messages of preloading", 2 * ANSWER_S)
         reports = answers(self.supervisor.ask("report"), ANSWER_S, "for its report").values()

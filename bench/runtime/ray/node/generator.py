@@ -79,7 +79,8 @@ class Generator:
         self._ended = False
         self._probing = False
         self._final: FinalRead | None = None
-        self._preload = preload.Preload(self.load, trial.workload.keys, part) if trial.workload.preload else None
+        keys = trial.workload.keys_to_preload
+        self._preload = preload.Preload(self.load, keys, part) if trial.workload.preload else None
         self._probes: set[int] = set()  # operations of the liveness phase that are in flight
         self._probes_left: dict[int, int] = {}
         self._served: asyncio.Event = asyncio.Event()

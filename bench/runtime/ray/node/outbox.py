@@ -32,7 +32,7 @@ class Outbox:
         self._nodes = nodes
         self._tap = tap
         self._departures = departures
-        self._few = PIECE // plan.trial.workload.value_bytes  # so many messages are encoded without estimating sizes
+        self._few = PIECE // plan.trial.workload.largest_bytes  # so many are encoded without estimating their sizes
 
     def take_back(self, client: LocalNode) -> list[tuple[str, Any]]:
         """Remove a client's messages from the next frames; returns them as (destination, message)."""

@@ -94,7 +94,7 @@ class ProgramStage(Stage):
             return family.server, lambda name: family.server(server_config)
         load = self.plan.trial.workload
         workload = load.kind.removeprefix(PREFIX) if load.kind.startswith(PREFIX) else LIN_KV
-        return Client, lambda name: Client(client_config, workload, load.value_bytes, self.nodes[name].counters[LIVES])
+        return Client, lambda name: Client(client_config, workload, load.mean_bytes, self.nodes[name].counters[LIVES])
 
     def _wired(self) -> None:
         self._programs = [node for node in self.nodes.values() if isinstance(node, ProgramNode)]

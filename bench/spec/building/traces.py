@@ -1,0 +1,72 @@
+"""The load of a trial that replays a recorded trace; see :mod:`bench.workload.trace_file`."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from msgspec.structs import replace
+
+from protocols.family import Family
+
+from ...errors import UsageError
+from ...subject import subject_of
+from ...trial import Trial
+from ...workload.loads import REGISTER, served
+from ...workload.recording import FUNCTIONS, Recording, beginning
+from ...workload.registry import kind_named
+from ...workload.spec import Workload
+from ..sharing import present
+from ..trial_options import TrialOptions, flag
+
+CHOSEN = ("keys", "distribution", "skew", "zipf", "key_draw", "insert_share", "conflict_share", "arrival")
+"""The options whose values a trace gives."""
+
+
+def replaying(recording: Recording, options: TrialOptions, family: Family) -> Workload:
+    """The workload of the whole trace, before the other options change it.
+
+    Raises:
+        UsageError: an option says what the trace says.
+    """
+    for name in (each for each in CHOSEN if each in options.given()):
+        raise UsageError(f"{flag(name)} does not apply to the trace {recording.name}, which has its own keys and times")
+    if options.value_bytes is not None:
+        recording = replace(recording, mean_bytes=None, largest_bytes=None)
+    own = Workload(
+        rate=recording.rate if options.threads is None else None, kind="" if family.kind == REGISTER else REGISTER
+    )
+    return _with_trace(own, recording, options, family)
+
+
+def with_needed_requests(trial: Trial, options: TrialOptions, family: Family) -> Trial:
+    """The trial with only the beginning of its trace, if its load ends before that does."""
+    load = trial.workload
+    if load.trace is None or load.rate is None or not isinstance(options.workload, str):
+        return trial
+    if round(trial.requests) >= load.trace.requests:
+        return trial
+    if options.rate is None:
+        part = beginning(load.trace, length=round(trial.requests / load.rate * 1e9))
+    else:
+        part = beginning(load.trace, requests=round(trial.requests))
+    return replace(trial, workload=_with_trace(replace(load, rate=options.rate or part.rate), part, options, family))
+
+
+def _with_trace(load: Workload, recording: Recording, options: TrialOptions, family: Family) -> Workload:
+    families = [family, *(subject_of(name).family for name in present().protocols)]
+    return replace(
+        load,
+        trace=recording,
+        keys=recording.keys,
+        mix=_mix(recording, families),
+        preload=bool(recording.existing) and options.preload is not False,
+    )
+
+
+def _mix(recording: Recording, families: Sequence[Family]) -> tuple[tuple[str, float], ...]:
+    """Subjects that are compared get the same requests: what one of them does not serve is a write for all."""
+    counts = dict(zip(FUNCTIONS, recording.counts, strict=True))
+    for function in ("cas", "delete"):
+        if not all(function in served(kind_named(REGISTER), each) for each in families):
+            counts["write"] += counts.pop(function)
+    return tuple((function, count / recording.requests) for function, count in counts.items() if count)
