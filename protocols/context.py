@@ -37,6 +37,10 @@ class Context(Protocol):
         """A random source of this node's own, seeded by the trial."""
         ...
 
+    def region(self, node: str) -> str:
+        """The region of a server or a client, such as ``VA``; empty if the trial's network has no regions."""
+        ...
+
     # time
     def monotonic(self) -> int:
         """Nanoseconds on a clock that may drift but never jumps: for timers and leases."""

@@ -25,6 +25,8 @@ FILES: dict[str, Source] = {}
 """The file of each such protocol or system that this process knows."""
 STORED = "protocol_files"
 """The key in a run's provenance under which :func:`paths` is stored."""
+COPIES, CODE = "protocol_copies", "code"
+"""The key under which it names the :mod:`.copies` of those files, and their folder in the run's."""
 Owner = Callable[[str], str | None]
 """Gives the distribution that has a protocol or system of a name, and enters such a protocol into the registry."""
 OTHER_SCRIPTS = {"sweep", "study", "scenario", "question"}
@@ -205,21 +207,35 @@ def paths(*names: str) -> dict[str, dict[str, str]]:
     return {STORED: found} if found else {}
 
 
-def restore(name: str, provenance: Mapping[str, object], run: Path, owner: Owner) -> None:
+def restore(name: str, provenance: Mapping[str, object], run: Path, owner: Owner, *, trusted: bool = False) -> None:
     """Load the file that a stored run took its protocol from. Only commands that run the trial again may do so.
+
+    Args:
+        name: of the protocol.
+        provenance: of the trial.
+        run: its folder, or a file in that.
+        owner: see :data:`Owner`.
+        trusted: the user asked to run the trial, so the copy in its folder may stand in for a file that is gone.
 
     Raises:
         UsageError: the file is gone.
     """
-    files = provenance.get(STORED)
+    files, copies = provenance.get(STORED), provenance.get(COPIES)
     if not isinstance(files, dict) or name not in files or name in FILES:
         return
-    file = str(files[name])
-    started_in = [each.parent for each in run.resolve().parents if each.name == "runs"]
-    found = next((each / file for each in (*started_in, Path.cwd()) if os.path.isfile(each / file)), None)
-    if found is None:
+    file, folder = str(files[name]), (run if run.is_dir() else run.parent).resolve()
+    started_in = [each.parent for each in folder.parents if each.name == "runs"]
+    places = [each / file for each in (*started_in, Path.cwd())]
+    copy = folder / str(copies[name]) if isinstance(copies, dict) and name in copies else None
+    if trusted:
+        places += [] if copy is None else [copy]
+    else:  # whoever made the folder also chose the name
+        places = [each for each in places if not each.resolve().is_relative_to(folder / CODE)]
+    if (found := next(filter(os.path.isfile, places), None)) is None:
         raise UsageError(
             f"the protocol {name!r} of this run came from {file}, which is not here: "
             "change to the folder in which the run was started"
+            + ", or run the copy in its folder with bench replay"
+            * (copy is not None and not trusted)
         )
     of_file(found, owner, name)

@@ -74,7 +74,7 @@ def command(
     if live and (page is not None or not rerun):
         hint = "" if rerun else " (--rerun runs it again with the same settings)"
         raise UsageError(f"{shown(recorded.path)} is a live run: only simulated ones can be replayed{hint}")
-    recorded.load_protocol()
+    recorded.load_protocol(trusted=True)
     try:
         with progress(quiet) as say:
             if page is None:

@@ -57,7 +57,7 @@ def command(run: str, out: Path | None, check: str | None, budget: float, quiet:
     recorded = single_runs.load(run)
     if recorded.result is None:
         raise UsageError(f"{recorded.path} says what was run, but not how it ended: run it again")
-    recorded.load_protocol()
+    recorded.load_protocol(trusted=True)
     failed = failed_check(recorded.result, check)
     trial, live = recorded.trial, recorded.trial.runtime == "ray"
     if live:

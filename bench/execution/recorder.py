@@ -3,16 +3,18 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
 import msgspec
 
-from ..bundle import families
+from ..bundle import copies, families
+from ..results import mirror
 from ..results.evidence import EvidenceStore
+from ..results.repeats import key_of
 from ..results.store import Row, RunFolder
-from ..trial import Result
+from ..trial import Result, Trial
 from .plan import Job
 
 
@@ -31,6 +33,7 @@ class Recorder:
             takes less time than writing a file.
         done: maps the key of each trial that need not run to its result, or to None unless ``remembers`` is set.
         evidence: stores the history and the logs of live trials. Without it they are discarded.
+        own_versions: take the place of ``version`` for these protocols, whose trials need only a part of the code.
     """
 
     folder: RunFolder
@@ -42,7 +45,22 @@ class Recorder:
     gather_s: float = 0.0
     done: dict[str, Result | None] = field(default_factory=dict)
     evidence: EvidenceStore | None = None
+    own_versions: Mapping[str, str] = field(default_factory=dict)
     _buffer: list[Row] = field(default_factory=list)
+    _origins: dict[str, dict[str, Any]] = field(default_factory=dict)
+
+    def key(self, trial: Trial, attempt: int = 0) -> str:
+        """The key of a trial, or of one of its repeats."""
+        return key_of(trial, self.own_versions.get(trial.protocol, self.version), attempt)
+
+    def _origin(self, protocol: str) -> dict[str, Any]:
+        """Where the code of a protocol is. That of a user's is copied into the folder before its first row."""
+        if protocol not in self._origins:
+            copied, files = copies.store(protocol, self.folder.path)
+            if files:
+                mirror.push_files(files)
+            self._origins[protocol] = families.paths(protocol) | copied
+        return self._origins[protocol]
 
     def row(self, key: str, job: Job, result: Result) -> Row:
         """Build the row of a finished trial. Its files are stored first, so that no row names a missing file."""
@@ -55,7 +73,7 @@ class Recorder:
             code_version=result.provenance.get("code_version", self.code_version),
             sitting=self.sitting,
             finished=time.time(),
-            result=msgspec.structs.replace(result, provenance=families.paths(result.protocol), files=None),
+            result=msgspec.structs.replace(result, provenance=self._origin(result.protocol), files=None),
             derived={} if self.derive is None else self.derive(result),
             attempt=job.attempt,
         )

@@ -18,7 +18,6 @@ from typing import Generic, TypeVar
 import msgspec
 
 from ..assessment.assess import failed
-from ..results.repeats import key_of
 from ..results.store import Row
 from ..trial import Result, Trial
 from .executor import RETRIES, Answer, Executor, Lost, Tag
@@ -230,7 +229,7 @@ class _Queue(Generic[J]):
         """Return whether a job can start. ``ahead`` is the number of trials that each worker must finish first."""
         while self._next is None and (job := self._plan.take()) is not None:
             self._taken += 1
-            key = key_of(job.trial, self._recorder.version, job.attempt)
+            key = self._recorder.key(job.trial, job.attempt)
             if key not in self._recorder.done:
                 self._next = key, job
             elif (result := self._recorder.done[key]) is not None:

@@ -7,7 +7,7 @@ import os
 import signal
 import threading
 import time
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from multiprocessing import connection, parent_process
 from typing import Any
 
@@ -49,6 +49,16 @@ def bundle_of(entry: str, trials: Iterable[Trial] = (), scripts_of: Iterable[Cal
     started = () if runs == COMPUTED else trials
     binaries = [file for trial in started for file in subject_of(trial.protocol).binaries(trial)]
     return collect(names, [measure] if measure else [], [runs.partition(":")[0]], scripts_of, programs, binaries)
+
+
+def own_versions(
+    entry: str, trials: Iterable[Trial], scripts_of: Sequence[Callable[..., Any] | None]
+) -> dict[str, str]:
+    """The version of the code that the trials of each protocol need, so that an edit of one leaves the others'."""
+    by_protocol: dict[str, list[Trial]] = {}
+    for trial in trials:
+        by_protocol.setdefault(trial.protocol, []).append(trial)
+    return {protocol: bundle_of(entry, own, scripts_of).version for protocol, own in by_protocol.items()}
 
 
 def run_one(trial: Trial, entry: str = ENTRY, **keywords: Any) -> Result:

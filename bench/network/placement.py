@@ -77,6 +77,12 @@ def regions_of(network: Network, nodes: int) -> list[str]:
     return [] if regions is None else [regions.names[each] for each in islice(cycle(regions.place), nodes)]
 
 
+def region_at(network: Network, index: int) -> str:
+    """The region of the node with this index, servers first and then clients. Empty if the network places none."""
+    regions = network.regions
+    return regions.names[regions.place[index % len(regions.place)]] if regions is not None and regions.place else ""
+
+
 def region_runs(network: Network, servers: int, clients: int) -> tuple[Entries, Entries]:
     """The regions of the servers and those of the clients, as :func:`region_entries` returns them."""
 

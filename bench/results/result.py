@@ -81,7 +81,8 @@ class SweepResult:
             raise without_description(folder, "sweep.json")
         every = files.rows()
         outdated = set(description.outdated)
-        current = [row for row in every if row.code_version == description.code_version and row.key not in outdated]
+        same_code = (row for row in every if description.is_current(row.code_version, row.result.protocol))
+        current = [row for row in same_code if row.key not in outdated]
         cells = set(map(_frozen_point, description.points))
         rows = tuple(row for row in current if not cells or _frozen_point(row.point) in cells)
         rows = with_capacities(rows, description.searches) if description.searches else rows

@@ -100,6 +100,7 @@ def keep(
 
     Of the ``record``, what nodes emitted, their spans, their messages and the logs of programs are stored beside it.
     """
+    from ..bundle import copies
     from ..history import spans
     from ..history.emitted import STORED, write_events
     from ..history.storage import UNFINISHED, write_history
@@ -107,6 +108,8 @@ def keep(
     from ..trial.record import events_of, spans_of
 
     folder = folder or begin(result.spec)
+    if copied := copies.store(result.protocol, folder)[0]:
+        result = msgspec.structs.replace(result, provenance=result.provenance | copied)
     if history is not None:
         write_history(history, folder / HISTORY)
         result = msgspec.structs.replace(result, history=HISTORY)
@@ -240,10 +243,10 @@ class Recorded:
     result: Result | None
     path: Path
 
-    def load_protocol(self) -> None:
-        """Run the protocol's file, if it came from one, so that the trial can run again."""
+    def load_protocol(self, *, trusted: bool = False) -> None:
+        """Run the protocol's file, if it came from one, so that the trial can run again; see ``families.restore``."""
         if self.result is not None:
-            families.restore(self.trial.protocol, self.result.provenance, self.path, owner_of)
+            families.restore(self.trial.protocol, self.result.provenance, self.path, owner_of, trusted=trusted)
 
 
 LATEST = "latest"

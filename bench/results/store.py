@@ -36,6 +36,8 @@ COMPACT_AT = 256
 """Parts beyond this number are merged into one: thousands of tiny files are slow to read and to copy."""
 TRIALS_OF_PART = "its trials, unless they were run again,"
 """What a damaged part costs. Resuming runs them again, and leaves the part as it is."""
+OWN_VERSIONS = "own_versions"
+"""In a sitting, the versions of the protocols that needed only a part of its code."""
 PART_BYTES = 64 * limits.MIB
 """The size in memory up to which trials are put into one part: some thousands of them."""
 
@@ -170,6 +172,25 @@ class Description(msgspec.Struct, frozen=True, kw_only=True):
     expected: tuple[Expected, ...] = ()
     derived: Derived = Derived()
     hidden_axes: tuple[str, ...] = ()
+
+    def version_of(self, protocol: str, sitting: int = -1) -> str:
+        """The version of the code that the trials of a protocol needed in a sitting, by default in the latest."""
+        origin = self.sittings[sitting] if self.sittings else {}
+        whole = self.code_version if sitting == -1 else origin.get("code_version", "")
+        return str(origin.get(OWN_VERSIONS, {}).get(protocol, whole))
+
+    def is_current(self, code_version: str, protocol: str) -> bool:
+        """Whether a trial that ran under this version of all the sweep's code ran what its protocol needs now."""
+        if code_version == self.code_version:
+            return True
+        then = (at for at, each in enumerate(self.sittings) if each.get("code_version") == code_version)
+        return any(self.version_of(protocol, at) == self.version_of(protocol) for at in then)
+
+    def with_sitting(self, origin: Mapping[str, Any], code_version: str, own: Mapping[str, str]) -> Description:
+        """With one more sitting, whose code has this version as a whole, and those for each protocol."""
+        differing = {protocol: version for protocol, version in own.items() if version != code_version}
+        sitting = {**origin, "code_version": code_version} | ({OWN_VERSIONS: differing} if differing else {})
+        return msgspec.structs.replace(self, code_version=code_version, sittings=(*self.sittings, sitting))
 
     def variant_at(self, point: Point) -> str:
         """The label of a cell's variant; empty if it has none."""

@@ -86,6 +86,10 @@ class Child:
         """See :class:`Context`."""
         return self.engine.wall()
 
+    def region(self, node: str) -> str:
+        """See :class:`Context`."""
+        return self.engine.region(node)
+
     def interval(self) -> tuple[int, int]:
         """See :class:`Context`."""
         return self.engine.interval()

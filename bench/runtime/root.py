@@ -146,6 +146,10 @@ class Root:
         """See :class:`Context`."""
         return self.world.wall_of(self.id)
 
+    def region(self, node: str) -> str:
+        """See :class:`Context`."""
+        return self.world.region_of(node)
+
     def interval(self) -> tuple[int, int]:
         """See :class:`Context`."""
         return self.world.interval_of(self.id)

@@ -14,6 +14,10 @@ TimerId = Any
 class World(Protocol):
     """See the module."""
 
+    def region_of(self, node: str) -> str:
+        """The region of any node; empty if there are none."""
+        ...
+
     def monotonic_of(self, node: str) -> int:
         """That node's monotonic clock, ns."""
         ...

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import functools
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 
 import msgspec
 
@@ -14,7 +14,7 @@ from ..execution.executor import Executor
 from ..execution.runner import Runner
 from ..provenance import provenance
 from ..results.grid import Cell, Point
-from ..results.repeats import key_of, superseded
+from ..results.repeats import superseded
 from ..results.result import SweepResult
 from ..results.searches import asks_capacity, is_search, with_capacities
 from ..results.store import Description, Row, RunFolder, Search
@@ -32,7 +32,8 @@ from .progress import Board, Progress
 class Bookkeeping:
     """Keeps the folder and the progress display up to date, while :class:`.phases.Phases` decides what runs.
 
-    ``code`` is the code version of the trials. The other arguments are those of :class:`.phases.Phases`.
+    ``code`` is the version of all the trials' code, and ``own_versions`` has that of each protocol. The other arguments
+    are those of :class:`.phases.Phases`.
 
     Attributes:
         searches: whether the sweep searches for the capacity of each cell (``rate=max``).
@@ -45,12 +46,13 @@ class Bookkeeping:
         cells: Sequence[Cell],
         options: Options,
         code: str,
+        own_versions: Mapping[str, str],
         at: Callable[[Point], Cell] | None,
     ) -> None:
         self.cells = list(cells)
         self._make_cell = at
         self.options = options
-        self.code = code
+        self.code, self.own_versions = code, own_versions
         self.folder = RunFolder(options.out or new_folder(description.name))
         self.searches = is_search(description.command, (cell.point for cell in cells))
         if self.searches:
@@ -92,12 +94,8 @@ class Bookkeeping:
         sittings = () if before is None else before.sittings
         if before is not None and before.code_version == self.code:
             self._stored_searches = before.searches or ()
-        self.description = msgspec.structs.replace(
-            self.description,
-            points=self._restore_points(before),
-            code_version=self.code,
-            sittings=(*sittings, provenance() | {"code_version": self.code}),
-        )
+        resumed = msgspec.structs.replace(self.description, points=self._restore_points(before), sittings=sittings)
+        self.description = resumed.with_sitting(provenance(), self.code, self.own_versions)
         self._save_description(finished=False)
 
     def _restore_points(self, before: Description | None) -> tuple[Point, ...]:
@@ -153,7 +151,7 @@ class Bookkeeping:
             if rate is not None:
                 cell = self._cell_at(cell.point | {RATE: rate})
             trial = cell.trial(runtime, seed)
-            return key_of(with_added(trial, attempt) if self.searches else trial, self.code, attempt), cell
+            return self.runner.recorder.key(with_added(trial, attempt) if self.searches else trial, attempt), cell
 
         @functools.cache
         def cells_by_key(rate: float | None, runtime: str, seed: int, attempt: int) -> dict[str, Cell]:
@@ -162,7 +160,7 @@ class Bookkeeping:
         points = {repr(sorted(cell.point.items())): cell for cell in self.cells}
         placed, moved, outdated = [], [], []
         for row in rows:
-            if row.code_version != self.code:
+            if not self.description.is_current(row.code_version, row.result.protocol):
                 continue
             own = points.get(repr(sorted((row.point | {RATE: MAX} if self.searches else row.point).items())))
             rate = row.point.get(RATE) if self.searches and not asks_capacity(row.point) else None

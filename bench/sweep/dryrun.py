@@ -2,15 +2,23 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections import Counter
+from collections.abc import Mapping, Sequence
 from itertools import compress
 from typing import TYPE_CHECKING
 
+from msgspec.structs import replace
+
+from ..assessment.machine import worth_repeating
 from ..execution.preloads import live_preload_s
 from ..execution.runner import LIVE_OVERHEAD_S
+from ..execution.worker import own_versions
 from ..platforms import usable_cores
+from ..results import mirror
 from ..results.grid import Cell, axis_title, describe, show
+from ..results.repeats import key_of
 from ..results.searches import is_search
+from ..results.store import Row, RunFolder
 from ..spec.sweep_options import Options
 from ..units import in_words, plural
 from .capacity import expected_probes
@@ -48,6 +56,13 @@ def dry_run(sweep: Sweep, options: Options) -> None:
         return
     simulated_s, live_s = estimate_s(cells, seeds, live, workers, sweep.runs)
     simulated, lives = sum(cell.of(seeds) for cell in cells), live * sum(cell.lives for cell in cells)
+    if options.out is not None and (stored := RunFolder(options.out).rows()):
+        done = _finished(stored, cells, {"sim": seeds, "ray": live}, sweep)
+        unused = len(stored) - done.total()
+        others = f"; {unused} of other code versions or other cells will not be reused" * bool(unused)
+        print(f"{mirror.shown(options.out)} holds {plural(done.total(), 'finished trial')}{others}")
+        simulated, simulated_s = simulated - done["sim"], simulated_s * (1 - done["sim"] / max(1, simulated))
+        lives, live_s = lives - done["ray"], live_s * (1 - done["ray"] / max(1, lives))
     print(f"{plural(len(cells), 'cell')}, {trials_text(simulated, simulated_s, lives, live_s, workers)}")
     if precision is not None and seeds:
         print(
@@ -62,6 +77,22 @@ def dry_run(sweep: Sweep, options: Options) -> None:
         else:
             what = "fewer seeds if that is short" + ", more if time is left" * (options.seeds_asked is None)
         print(f"budget {options.budget_s:g} s: {what}")
+
+
+def _finished(stored: Sequence[Row], cells: Sequence[Cell], wanted: Mapping[str, int], sweep: Sweep) -> Counter[str]:
+    """How many of the wanted trials of each runtime need not run again."""
+    versions = own_versions(sweep.runs, (cell.template for cell in cells), [sweep.trial])
+    usable = [row for row in stored if row.result.error is None and not worth_repeating(row.result)]
+    keys = {row.key for row in usable}
+    links = {row.result.spec.link for row in usable}  # those of real servers are chosen only as the run begins
+    done: Counter[str] = Counter()
+    for cell in cells:
+        for runtime, count in (("sim", cell.of(wanted["sim"])), ("ray", wanted["ray"] * cell.lives)):
+            for trial in (cell.trial(runtime, seed) for seed in range(1, count + 1)):
+                done[runtime] += any(
+                    key_of(replace(trial, link=each), versions[trial.protocol]) in keys for each in links
+                )
+    return done
 
 
 def commands_of(cells: Sequence[Cell]) -> list[str]:

@@ -26,14 +26,13 @@ from ..execution.pools import Here, choose, on_cluster
 from ..execution.preloads import announcement
 from ..execution.recorder import Recorder
 from ..execution.runner import Budget, Runner, estimate_live_s, stop_on_sigterm
-from ..execution.worker import ENTRY, THEN, bundle_of
+from ..execution.worker import ENTRY, THEN, bundle_of, own_versions
 from ..report.libraries import imported_meanwhile
 from ..report.sentences.capacity import MARGIN, PROBES
 from ..results.evidence import EvidenceStore
 from ..results.grid import Build, Cell, Point, describe
 from ..results.lock import alone
 from ..results.mirror import shown
-from ..results.repeats import key_of
 from ..results.result import SweepResult
 from ..results.store import Description
 from ..runtime import gcs
@@ -104,7 +103,8 @@ class Phases(Bookkeeping):
     ) -> None:
         self.entry = entry
         self.bundle = bundle_of(entry, (cell.template for cell in cells), [build])
-        super().__init__(description, cells, options, self.bundle.version, at)
+        own = own_versions(entry, (cell.template for cell in cells), [build])
+        super().__init__(description, cells, options, self.bundle.version, own, at)
         self._min_trials, self._previews = least, first_look
         self._write_report = report
         self._make_progress = progress or (lambda board: make_progress(board, plain=options.plain))
@@ -178,6 +178,7 @@ class Phases(Bookkeeping):
         recorder = Recorder(
             self.folder, self.code, self.code, len(self.description.sittings), remembers=plans_need_results
         )
+        recorder.own_versions = self.own_versions
         recorder.evidence = EvidenceStore(self.folder.path, self.options.evidence_mb, self._add_note)
         self.runner = Runner(recorder, self._finished, self._add_note)
         interrupted = False
@@ -235,7 +236,7 @@ class Phases(Bookkeeping):
         plan, recorder = Fixed(cells, self.live, "ray"), self.runner.recorder
         if not any(tally.live for tally in self.board.tallies):
             return plan
-        return Listed([job for job in iter(plan.take, None) if key_of(job.trial, self.code) not in recorder.done])
+        return Listed([job for job in iter(plan.take, None) if recorder.key(job.trial) not in recorder.done])
 
     def _budget_end(self, runtime: str) -> float:
         """Return when the budget for trials of this runtime ends, on the monotonic clock."""

@@ -182,15 +182,15 @@ def _cells(sweep: Sweep, options: Options, ran: Description) -> tuple[list[Cell]
 
 def _trials(result: SweepResult, cells: Sequence[Cell]) -> dict[tuple[int, str], list[Row]]:
     """The rows of each cell and world by seed, up to the first that is missing or is not the script's trial now."""
-    stored, code_version = result.without_repeated.rows, result.description.code_version
+    stored, version_of = result.without_repeated.rows, result.description.version_of
     # A new field of a trial changes its key, so the rows of an earlier release are found by the trials that they hold.
-    by_key = {key_of(row.result.spec, code_version, row.attempt): row for row in stored}
+    by_key = {key_of(row.result.spec, version_of(row.result.protocol), row.attempt): row for row in stored}
     by_key |= {row.key: row for row in stored}
     found: dict[tuple[int, str], list[Row]] = defaultdict(list)
     for cell in cells:
         for world in ("sim", "ray"):
             rows = found[cell.index, world]
-            while row := _attempt(cell.trial(world, len(rows) + 1), by_key, code_version):
+            while row := _attempt(cell.trial(world, len(rows) + 1), by_key, version_of(cell.template.protocol)):
                 if row.result.error is not None:
                     raise UsageError(f"nothing is published, as a trial of {cell.label} failed: {row.result.error}")
                 rows.append(row)

@@ -213,6 +213,13 @@ class Trial(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=Tru
         unset = {name: value for name, value in defaults.items() if getattr(self, name) is None}
         return msgspec.structs.replace(self, **unset)
 
+    def without_requests(self) -> Trial:
+        """The same trial for a process that sends none of the requests of its trace, which may be millions."""
+        if self.workload.trace is None:
+            return self
+        trace = msgspec.structs.replace(self.workload.trace, columns=())
+        return msgspec.structs.replace(self, workload=msgspec.structs.replace(self.workload, trace=trace))
+
     def at_distance(self, round_trip: int) -> Trial:
         """The same trial on hosts with that round trip in ns. With 0, it is the trial as it was given."""
         return msgspec.structs.replace(self, host_round_trip=round_trip)

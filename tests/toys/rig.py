@@ -160,6 +160,9 @@ class Rig:
 
     # --- what an engine needs of a world -----------------------------------------------------------------------------
 
+    def region_of(self, node: str) -> str:
+        return ""
+
     def monotonic_of(self, node: str) -> int:
         return self.now
 

@@ -201,6 +201,10 @@ class Machine:
 
     # --- World, as an engine sees it ---------------------------------------------------------------------------------
 
+    def region_of(self, node: str) -> str:
+        """See :class:`bench.runtime.world.World`. A search has no latencies, and so no regions."""
+        return ""
+
     def monotonic_of(self, node: str) -> int:
         """See :class:`bench.runtime.world.World`."""
         self.read_clock = True

@@ -287,9 +287,9 @@ def _trials(folder: Path, description: Description) -> list[_Trial]:
             report_damage(file, TRIALS_OF_PART)
             continue
         for row in table.to_pylist():
-            if row["code_version"] == description.code_version:
-                limits.check_nesting(row["result"], file)
-                found[row["key"]] = decoder.decode(row["result"])
+            limits.check_nesting(row["result"], file)
+            if description.is_current(row["code_version"], (trial := decoder.decode(row["result"])).protocol):
+                found[row["key"]] = trial
     return list(found.values())
 
 

@@ -16,6 +16,7 @@ from ...network.bandwidth import Limits, Pipes, passed
 from ...network.delivered import Tallies
 from ...network.latency import Constant
 from ...network.ordering import Path
+from ...network.placement import region_at
 from ...network.reliable import Stream
 from ...network.replay import Replays
 from ...network.spec import Network, latency_between
@@ -93,6 +94,10 @@ class Wires(Services):
     def at(self, time: int, call: Callable[[], None]) -> None:
         """Run ``call`` at virtual time ``time``."""
         heappush(self._heap, (time, next(self._sequence), CALL, None, call, None))
+
+    def region_of(self, node: str) -> str:
+        """See :class:`bench.runtime.engine.World`."""
+        return region_at(self.network, self.machines[node].place)
 
     def expect(self, value_bytes: int, servers: int) -> None:
         """Requests will come with values of that size, and so many servers may tell of them."""

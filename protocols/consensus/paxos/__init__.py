@@ -55,6 +55,7 @@ family = Family(
     knobs={
         "page_slots": (1, 3),
         "window": (1, 2),
+        "max_entries": (1, 3),
         "snapshot_slots": (2, 40),
         "snapshot_trailing": (0, 20),
         "max_sessions": (1, 4),

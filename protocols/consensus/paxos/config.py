@@ -29,6 +29,8 @@ class PaxosConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fiel
             takes a third of the minimum election timeout.
         window: maximum number of slots that are proposed but not yet chosen. Commands that arrive while it is full
             share the next slot.
+        max_entries: maximum number of commands that share a slot, and so a message. 1 turns batching off. A slot with
+            several holds at most 4 MiB of them.
         snapshot_slots: number of executed slots between snapshots.
         snapshot_trailing: number of slots before a snapshot that are kept for servers that lag slightly.
         max_sessions: maximum number of client sessions whose last result is kept, to recognise retries. A write that
@@ -42,6 +44,7 @@ class PaxosConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fiel
     election_timeout_s: tuple[float, float] = (0.15, 0.3)
     heartbeat_s: float = 0.0
     window: int = 64
+    max_entries: int = 256
     snapshot_slots: int = 10_000
     snapshot_trailing: int = 1000
     max_sessions: int = MAX_SESSIONS
@@ -74,6 +77,8 @@ class PaxosConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fiel
         check_max_sessions(self.max_sessions)
         if self.window < 1:
             raise ValueError(f"window {self.window} is out of range: at least 1 slot")
+        if self.max_entries < 1:
+            raise ValueError(f"max_entries {self.max_entries} is out of range: at least 1")
         if self.page_slots < 1:
             raise ValueError(f"page_slots {self.page_slots} is out of range: at least 1")
         if self.snapshot_slots < 1:

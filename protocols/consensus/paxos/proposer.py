@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from typing import Any, ClassVar
 
+from ...batches import first_batch
 from ...gaps import Resend
 from ...node import Context, Durable, on, on_batch_end, on_timer
 from ...statemachine import Command
@@ -77,12 +78,14 @@ class Proposer(Acceptor):
 
     @on_batch_end
     def flush(self, ctx: Context) -> None:
-        """All commands that arrived together share a slot, and a message to each acceptor."""
+        """Commands that arrived together share a slot, and a message to each acceptor, up to ``max_entries``."""
         if self.basic:
             if self.role == FOLLOWER and self.clients and not self.pausing:
                 self._prepare(ctx)
-        elif self.role == LEADER and self.queue and len(self.proposals) < self.config.window:
-            value, self.queue = tuple(self.queue), []
+            return
+        while self.role == LEADER and self.queue and len(self.proposals) < self.config.window:
+            value = first_batch(self.queue[: self.config.max_entries])
+            del self.queue[: len(value)]
             self._propose(ctx, (value,))
 
     # --- phase 1 -----------------------------------------------------------------------------------------------------
@@ -145,7 +148,7 @@ class Proposer(Acceptor):
         if self.basic:
             again = {(command.session, command.sequence) for value in values for command in value}
             ours = tuple(client[2] for key, client in self.clients.items() if key not in again)
-            values += (ours,) if ours else ()
+            values += (first_batch(ours[: self.config.max_entries]),) if ours else ()
         else:
             self.leader, self.heard_at = ctx.id, ctx.monotonic()
             ctx.cancel_timer("election")

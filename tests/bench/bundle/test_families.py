@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import importlib
 import queue
+import shutil
 import sys
 from dataclasses import replace
 from pathlib import Path
@@ -42,6 +43,7 @@ def test_a_run_of_a_file_is_reported_without_it_and_replayed_with_it(project: Pa
     assert main(["replay", "mine"]) == 0
     forget()
     (project / "mine.py").unlink()
+    shutil.rmtree(next(Path("runs").glob("*/code")))
     assert main(["replay", "mine"]) == 2
 
 

@@ -61,7 +61,7 @@ def test_rare_large_values_decide_the_tail_although_the_mean_is_small():
     """A value of 200 kB takes 200 ms through a link of 1 MB/s, and one of the mean size takes 10 ms."""
     load = {"rate": 10, "duration": 40, "write_share": 1, "bandwidth": "1MB", "clients": 1, "nodes": 1}
     mixed, mean = (
-        bench.run_trial(bench.make_trial("null", value_bytes=each, **load)).result for each in ("mix(95%: 8, 5%: 200kB)", "10kB")
+        bench.run_trial("null", value_bytes=each, **load).result for each in ("mix(95%: 8, 5%: 200kB)", "10kB")
     )
     assert mixed.latency_s.p50 < 0.001 < 0.2 < mixed.latency_s.p99 < 0.45
     assert 0.01 < mean.latency_s.p50 <= mean.latency_s.p99 < 0.03

@@ -153,7 +153,7 @@ def test_a_read_finds_a_value_of_its_recorded_size_and_the_trial_needs_no_file(s
 
 def test_a_pause_or_a_burst_of_the_trace_is_no_outage_and_no_overload(saved):
     rows = steady(100, 100) + steady(300, 1000, start=3) + steady(30, 30, start=3.5)
-    run = bench.run_trial(bench.make_trial("raft", workload=saved(f"time,op,key,size\n{rows}"), latency="1ms")).result
+    run = bench.run_trial("raft", workload=saved(f"time,op,key,size\n{rows}"), latency="1ms").result
     assert (run.verdict, run.trial, run.operations.ok, run.unavailable_s, run.overloaded) == (
         "valid", "complete", 430, 0, False,
     )  # fmt: skip
@@ -161,14 +161,14 @@ def test_a_pause_or_a_burst_of_the_trace_is_no_outage_and_no_overload(saved):
 
 def test_a_quiet_beginning_before_a_fault_is_no_shortfall(saved):
     file = saved(f"time,op,key,size\n{steady(60, 60)}{steady(900, 600, start=1)}")
-    run = bench.run_trial(bench.make_trial("raft", workload=file, fault="crash follower at 1s for 200ms", duration=2.5)).result
+    run = bench.run_trial("raft", workload=file, fault="crash follower at 1s for 200ms", duration=2.5).result
     assert (run.verdict, run.trial, run.operations.ok) == ("valid", "complete", 960)
 
 
 def test_the_history_of_a_trace_is_checked(saved):
     rows = "".join(f"{row / 2000},{'get' if row % 4 else 'set'},one,64\n" for row in range(600))
     weak = {"param": {"read_level": 1, "write_level": 1}, "latency": "uniform(1ms, 9ms)"}
-    run = bench.run_trial(bench.make_trial("leaderless", workload=saved(f"time,op,key,size\n{rows}"), **weak)).result
+    run = bench.run_trial("leaderless", workload=saved(f"time,op,key,size\n{rows}"), **weak).result
     assert run.harm["stale_reads"].count > 0
 
 

@@ -146,7 +146,7 @@ class Supervisor(Crew):
         placement.up = False
         placement.conditions = self.troubles(placement, self._version)
         plan = Plan(
-            trial=self.trial,
+            trial=self.trial if placement.generator else self.trial.without_requests(),
             token=self._token,
             host=placement.name,
             life=placement.life,

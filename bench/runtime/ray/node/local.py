@@ -81,7 +81,7 @@ class LocalNode:
         "_alarm", "_arrive", "_bootstrap", "_cut_by", "_drifted", "_emitted", "_engine_type", "_former", "_held",
         "_lies", "_map", "_notes", "_read_in", "_reading", "_resting", "_seed", "_synced", "_trouble", "_true_offset",
         "_trust", "clock", "counters", "cpu_before", "deadlines", "engine", "folder", "lie", "make", "marked",
-        "name", "number", "on_mark", "paused", "pending_at", "turns_before", "waiting", "wal", "ways",
+        "name", "number", "on_mark", "paused", "pending_at", "region_of", "turns_before", "waiting", "wal", "ways",
     )  # fmt: skip
 
     def __init__(
@@ -123,6 +123,7 @@ class LocalNode:
         self.turns_before = 0  # of earlier lives
         self.marked: defaultdict[str, asyncio.Event] = defaultdict(asyncio.Event)  # set once it has made that mark
         self.on_mark: Callable[[str], None] | None = None
+        self.region_of: Callable[[str], str] = lambda node: ""
         self._trouble = NodeTrouble()
         self.lie: Callable[[list[tuple[str, Any]]], list[tuple[str, Any]]] | None = None
         self._resting = False

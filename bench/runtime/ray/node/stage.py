@@ -18,6 +18,7 @@ from typing import Any, ClassVar
 from protocols.family import RESOURCE, Family
 from protocols.node import Node
 
+from ....network.placement import region_at
 from ....trial.links import ends_of
 from ....trial.mutation import find_mutant
 from ....trial.params import build_configs, own_configs
@@ -153,6 +154,9 @@ class Stage:
                 engine_type=self._make_engine,
             )
             node.on_mark = self._on_mark
+            node.region_of = lambda other: region_at(
+                trial.network, trial.nodes if other == RESOURCE else numbers[other]
+            )
         return family, kind
 
     def _make_engine(self, *arguments: Any) -> Engine:
