@@ -16,7 +16,7 @@ from bench.subject import owner_of
 from .project import edit
 from .test_families import forget, main
 
-SWEEP = ["sweep", "abd", "project/mine.py", "--duration", "0.2", "--rate", "100", "--runtime", "sim", "--jobs", "1"]
+SWEEP = ["sweep", "abd", "project/mine.py", "--duration", "0.3", "--rate", "200", "--runtime", "sim", "--jobs", "1"]
 SWEEP += ["--seeds", "2", "--out", "run", "--plain"]
 
 

@@ -113,7 +113,7 @@ def test_a_system_has_no_warning_by_default_and_declares_its_values(name: str) -
         ("program", {"workload": "kafka", "param": "max_txn_length=2"}, "max_txn_length has no effect"),
         ("program", {"network": "ec2-2013", "client_latency": "0ms"}, "--client-latency has no effect"),
         ("program", {"fault": "drain n0 at 1s grace 20ms for 1s"}, "--fault applies only in part"),
-        ("etcd", {"value_bytes": 4096}, "--value-bytes has no effect on etcd"),
+        ("consul", {"value_bytes": 4096}, "--value-bytes has no effect on consul"),
         ("program", {"param": "final_wait_s=2"}, "final_wait_s has no effect"),
         ("etcd", {"record_mb": 1}, "--record-mb has no effect"),
         ("etcd", {"duplication": 0.1}, "--duplication has no effect"),
@@ -155,7 +155,7 @@ def test_a_report_claims_no_size_for_the_values_of_a_program() -> None:
 
 
 def test_a_report_claims_a_size_only_where_clients_send_it() -> None:
-    assert operations_text(trial_of("etcd")).endswith("whole numbers as values")
+    assert operations_text(trial_of("consul")).endswith("whole numbers as values")
     assert operations_text(trial_of("redis")).endswith("values of 16 bytes")
 
 

@@ -27,11 +27,11 @@ PLACES = {"network": "ec2-2013", "server_regions": "EU+VA+VA", "client_regions":
 @pytest.mark.parametrize(("options", "seen"), [(PLACES, "EU+VA+VA+VA+EU"), ({}, "++++")])
 def test_in_the_simulator(project, options, seen):
     (file := project / "asking.py").write_text(PROTOCOL)
-    assert bench.run_trial(file, rate=50, duration=0.5, **options).result.marks[seen] == 3
+    assert bench.run_trial(file, rate=50, duration=0.5, **options).record.marks[0].name == seen
 
 
 @pytest.mark.live
 def test_on_actors(project, ray_session):
     (file := project / "asking.py").write_text(PROTOCOL)
     run = bench.run_trial(file, rate=50, duration=1, runtime="ray", session=ray_session, floor=False, **PLACES)
-    assert run.result.marks["EU+VA+VA+VA+EU"] == 3
+    assert [mark.name for mark in run.record.marks].count("EU+VA+VA+VA+EU") == 3

@@ -124,7 +124,7 @@ def test_the_notes_name_what_is_ignored_and_never_its_value(tmp_path: Path) -> N
     [
         ("", "is no workload of YCSB"),
         ("recordcount=5\ndb.path=C:\\users", "line 2: .*two backslashes"),
-        ("from,to,rtt_ms\n", "line 1: this is not a property"),
+        ("from,to\n", "line 1: this is not a property"),
         ("readproportion=1", "has no recordcount: add one, as in recordcount=1000, or give --keys"),
         ("readproportion=1\nrecordCount=5", "has no recordcount, but recordCount"),
         ("recordcount=1.000", "line 1: recordcount=1.000 is not a whole number"),
