@@ -153,7 +153,7 @@ def _keys_written(trial: Trial, record: RunRecord) -> int:
     history, load = record.history, trial.workload
     last = max((each.at for each in record.marks if each.name == "streamed" and each.at <= trial.duration), default=0)
     written = set(history.key[writes_of(history) & (history.outcome == OK) & (history.completed <= last)].tolist())
-    return load.keys_to_preload + sum(key >= load.keys_to_preload for key in written)
+    return load.keys_to_preload + len([key for key in written if key >= load.keys_to_preload])
 
 
 def _streams(marks: Sequence[Mark], keys: int) -> dict[str, float]:

@@ -244,7 +244,7 @@ def make_load(
     functions = served(kind, family)
     check_preload(workload, family)
     if kind.name == REGISTER:
-        made = ClosedLoad if ahead and can_draw_ahead(workload) else Load
+        made: type[Load] = ClosedLoad if ahead and can_draw_ahead(workload) else Load
         made = made if family.expects_absence else PresentLoad
         if workload.trace is not None:
             made = TraceLoad if family.expects_absence else PresentTraceLoad

@@ -94,7 +94,7 @@ def recording_of(name: str, requests: Requests, length: int) -> Recording:
     renumbered = np.empty(len(first), np.int32)
     renumbered[np.argsort(~found, kind="stable")] = np.arange(len(first), dtype=np.int32)
     known = sizes[(sizes > 0) & (functions != DELETE)]
-    columns = (np.diff(times, prepend=0), functions, renumbered[keys], sizes)
+    columns: tuple[NDArray[Any], ...] = (np.diff(times, prepend=0), functions, renumbered[keys], sizes)
     return Recording(
         name=name,
         requests=len(times),
@@ -114,7 +114,7 @@ def beginning(recording: Recording, *, requests: int = 0, length: int = 0) -> Re
     whole = recording.unpacked()
     count = max(1, requests or int(whole.times.searchsorted(length)))
     length = length or (int(whole.times[count]) if count < recording.requests else recording.length)
-    part = recording_of(recording.name, Requests(*(column[:count] for column in whole)), max(1, length))
+    part = recording_of(recording.name, Requests._make(column[:count] for column in whole), max(1, length))
     if recording.mean_bytes is None:
         return msgspec.structs.replace(part, mean_bytes=None, largest_bytes=None)
     return part

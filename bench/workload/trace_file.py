@@ -122,7 +122,8 @@ class _Reader:
         for block in text:
             if not (table := self._table(block)).empty:
                 functions = self._functions(table[OPERATION])
-                found = (self._times(table[TIME]), functions, self._keys(table[KEY]), self._sizes(table))
+                times, keys = self._times(table[TIME]), self._keys(table[KEY])
+                found: tuple[NDArray[Any], ...] = (times, functions, keys, self._sizes(table))
                 for parts, column in zip(self._parts, found, strict=True):
                     parts.append(column[functions != LEFT_OUT])
             self._line += block.count("\n") + 1
@@ -140,7 +141,7 @@ class _Reader:
                 sep=self._columns.separator,
                 header=None,
                 usecols=list(places.values()),
-                dtype={places[KEY]: object, places[OPERATION]: "category"},
+                dtype={places[KEY]: "object", places[OPERATION]: "category"},
                 keep_default_na=False,
                 na_values=[""],
                 skip_blank_lines=False,
@@ -185,7 +186,7 @@ class _Reader:
             times = _numbers(cells)
         allowed = "a date as in the first row" if self._dated else "a number of 0 or more, or ISO dates in all rows"
         self._check(cells, ~(np.isfinite(times) & (times >= 0)), allowed)
-        return times
+        return np.asarray(times, np.float64)
 
     def _keys(self, cells: pd.Series[Any]) -> NDArray[np.uint64]:
         import pandas as pd
@@ -244,7 +245,7 @@ def _joined(parts: list[NDArray[Any]]) -> NDArray[Any]:
 def _tick(times: NDArray[np.int64]) -> int:
     """The finest decimal place of these times, and at most a second."""
     divisor = int(np.gcd.reduce(times))
-    return next(tick for tick in (10**power for power in range(9, -1, -1)) if divisor % tick == 0)
+    return int(next(10**power for power in range(9, -1, -1) if divisor % 10**power == 0))
 
 
 def _notes(recording: Recording, columns: Columns, counted: Counter[str], tick: int) -> Iterator[str]:

@@ -236,7 +236,7 @@ class _File:
         """The parts of a mixture. YCSB's file has the size of a block, then the count of each bucket from 0."""
         file = Path(self.text("fieldlengthhistogram", "hist.txt"))
         source = opened(file if file.exists() else self.path.parent / file)
-        rows = []
+        rows: list[re.Match[str]] = []
         for line, text in source.lines():
             if not (row := re.fullmatch(r"(\d{1,9})\s+(\d{1,18})" if rows else r"(BlockSize)\s+(\d{1,9})", text)):
                 source.refuse(line, "write BlockSize and a size in the first line, then a bucket and its count in each")

@@ -70,9 +70,9 @@ def _operations(options: TrialOptions, subject: Subject) -> Workload:
     if options.workload is None and options.mix is None and options.write_share is None:
         return Workload()
     if (found := trace_named(options.workload)) is not None:
-        workload = replaying(found.recording, options, subject.family)
-        _check_served(workload, subject.family)
-        return workload
+        replayed = replaying(found.recording, options, subject.family)
+        _check_served(replayed, subject.family)
+        return replayed
     workload = _named(options.workload, subject) if isinstance(options.workload, str) else options.workload
     workload = workload or Workload()
     if options.mix is not None:

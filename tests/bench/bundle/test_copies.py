@@ -8,9 +8,9 @@ from pathlib import Path
 
 import pytest
 
-import bench
 from bench.bundle import families, loading
 from bench.errors import UsageError
+from bench.results.result import SweepResult
 from bench.subject import owner_of
 
 from .project import edit
@@ -38,10 +38,10 @@ def test_a_colleague_replays_a_run_from_its_folder_alone(project: Path) -> None:
 def test_only_a_replay_runs_the_code_in_a_sweeps_folder(project: Path) -> None:
     assert main(SWEEP) == 0
     hand_over(project)
-    row = next(each for each in bench.load("run").rows if each.result.protocol == "mine")
+    row = next(each for each in SweepResult.load("run").rows if each.result.protocol == "mine")
     assert main(["report", "run", "--trial", row.key]) == 0
     with pytest.raises(UsageError, match="bench replay"):
-        bench.load("run").history(row.key)
+        SweepResult.load("run").history(row.key)
     named = {families.STORED: {"mine": f"run/{row.result.provenance[families.COPIES]['mine']}"}}
     with pytest.raises(UsageError, match="not here"):
         families.restore("mine", named, Path("run"), owner_of)
@@ -59,6 +59,6 @@ def test_an_edit_of_one_protocol_leaves_the_trials_of_the_other(
     estimate = capsys.readouterr().out
     assert "2 finished trials; 2 of other code" in estimate and "2 cells, 2 simulated trials" in estimate
     assert main(SWEEP) == 0
-    found = bench.load("run")
+    found = SweepResult.load("run")
     assert sorted((row.result.protocol, row.sitting) for row in found.rows) == [("abd", 1)] * 2 + [("mine", 2)] * 2
     assert (found.other_code, len(list(Path("run/code").iterdir()))) == (2, 2)

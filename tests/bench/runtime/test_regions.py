@@ -3,6 +3,7 @@
 import pytest
 
 import bench
+from bench.run import run_trial
 from tests.bench.bundle.conftest import project as project
 
 PROTOCOL = """
@@ -27,11 +28,12 @@ PLACES = {"network": "ec2-2013", "server_regions": "EU+VA+VA", "client_regions":
 @pytest.mark.parametrize(("options", "seen"), [(PLACES, "EU+VA+VA+VA+EU"), ({}, "++++")])
 def test_in_the_simulator(project, options, seen):
     (file := project / "asking.py").write_text(PROTOCOL)
-    assert bench.run_trial(file, rate=50, duration=0.5, **options).record.marks[0].name == seen
+    _, record = run_trial(bench.make_trial(file, rate=50, duration=0.5, **options))
+    assert [mark.name for mark in record.marks].count(seen) == 3
 
 
 @pytest.mark.live
 def test_on_actors(project, ray_session):
     (file := project / "asking.py").write_text(PROTOCOL)
-    run = bench.run_trial(file, rate=50, duration=1, runtime="ray", session=ray_session, floor=False, **PLACES)
-    assert [mark.name for mark in run.record.marks].count("EU+VA+VA+VA+EU") == 3
+    _, record = run_trial(bench.make_trial(file, rate=50, duration=1, runtime="ray", **PLACES), session=ray_session)
+    assert [mark.name for mark in record.marks].count("EU+VA+VA+VA+EU") == 3
