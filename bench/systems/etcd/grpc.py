@@ -1,4 +1,4 @@
-"""Unary gRPC calls with small messages, as frames of HTTP/2 (RFC 9113).
+"""Unary gRPC calls with small requests, as frames of HTTP/2 (RFC 9113).
 
 Headers of answers are not decoded. A server sends the message of a unary call only if the call has succeeded, and no
 status of a call that has not tells more than that its outcome is unknown.
@@ -18,6 +18,7 @@ DATA, HEADERS, RST_STREAM, SETTINGS, PING, GOAWAY, WINDOW_UPDATE = 0, 1, 3, 4, 6
 END_STREAM = ACK = 1
 END_HEADERS, PADDED = 4, 8
 CANCEL = 8
+INITIAL_WINDOW_SIZE = b"\0\4"
 PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
 FIRST_WINDOW = 65_535
 LARGEST_FRAME = 16_384
@@ -57,7 +58,8 @@ class Grpc(Multiplexed):
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         """See :class:`asyncio.Protocol`."""
         self.transport = transport
-        self._write(PREFACE + frame(SETTINGS, 0, 0) + frame(WINDOW_UPDATE, 0, 0, GRANT.to_bytes(4, "big")))
+        grant = GRANT.to_bytes(4, "big")  # for each stream too, or the server would hold back a large value for ever
+        self._write(PREFACE + frame(SETTINGS, 0, 0, INITIAL_WINDOW_SIZE + grant) + frame(WINDOW_UPDATE, 0, 0, grant))
 
     def call(self, headers: bytes, message: bytes, hear: Hear, token: Any) -> bool:
         """Make a call with the headers of :func:`method`, unless it is too large for a frame or cannot be sent now."""

@@ -26,6 +26,19 @@ def connect(client):
     assert run.result.checks["linearizable"] == "valid"
 
 
+def test_values_have_the_stated_sizes(tmp_path: Path, no_namespaces: None) -> None:
+    code = """
+def write(client, key, value):
+    with open("sizes", "a") as log:
+        print(len(value), file=log)
+    client.put(f"/{key}", value)
+"""
+    sizes = "mix(50%: 100, 50%: 20kB)"
+    run = run_trial(write(tmp_path, "write=write", code), nodes=1, rate=100, duration=1, value_bytes=sizes)
+    assert {size for size in map(int, Path("sizes").read_text().split()) if size > 16} == {100, 20_000}
+    assert run.result.checks["linearizable"] == "valid"
+
+
 def test_a_backlog_in_the_client_does_not_drive_it_to_other_members(tmp_path: Path) -> None:
     code = """
 import time
