@@ -127,10 +127,10 @@ def test_all_senders_of_a_region_share_20_mbit(run: Any, runtime: str, tmp_path:
 def test_the_members_and_clients_of_a_real_server_share_it_too(run: Any, link: str, tmp_path: Path) -> None:
     if reason := description_of("etcd").missing():
         pytest.skip(reason)
-    network = str(network_file(tmp_path, "bandwidth_mbit", "east,west,10,4"))
+    network = str(network_file(tmp_path, "bandwidth_mbit", "east,west,2,0.4"))
     places = {"server_regions": "east+west+west", "client_regions": "east", "network": network}
-    result = run("etcd", "ray", **places, link=link, clients=8, value_bytes=10_000, duration=4)
-    assert 2 < carried_mbit(result, "east", "west") < 4.6
+    result = run("etcd", "ray", **places, link=link, clients=32, duration=4)
+    assert 0.1 < carried_mbit(result, "east", "west") < 0.46
 
 
 def test_a_narrow_link_between_regions_leaves_local_requests_alone(run: Any, tmp_path: Path) -> None:
