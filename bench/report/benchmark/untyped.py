@@ -12,7 +12,7 @@ from ...summary import Group
 from ...trial import Trial
 from ...units import listed, plural
 from ...workload.spec import Workload
-from ..sentences.setup import asked, family_of, faults_text, network_parts
+from ..sentences.setup import asked, family_of, faults_text, machines_text, network_parts
 from ..tables import model
 
 MOST_PLACEMENTS = 3
@@ -65,6 +65,7 @@ def _keys(trial: Trial) -> str:
 
 CONDITIONS: tuple[tuple[Collection[str], Callable[[Trial], str]], ...] = (
     (("--nodes", "--server-regions"), lambda trial: plural(trial.nodes, "server")),
+    (("--cpu", "--fsync", "--machine"), machines_text),
     (("--latency", "--network"), _delay),
     (("--reliable",), _links),
     (("--rate", "--clients"), lambda trial: offered(trial.workload)),

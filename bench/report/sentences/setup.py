@@ -18,7 +18,7 @@ from ...results.grid import UNUSED, axis_title, show
 from ...results.result import SweepResult
 from ...stats.wording import quoted
 from ...subject import subject_of
-from ...trial import Trial
+from ...trial import Machine, Trial
 from ...trial.leader_region import DRAWN
 from ...trial.mutation import brought
 from ...units import exact_duration, plural
@@ -149,6 +149,20 @@ def _bits_text(bytes_per_s: float) -> str:
     return f"{bits / factor:.3g} {prefix}bit/s"
 
 
+def machines_text(trial: Trial) -> str:
+    """What was given for all servers' CPUs and disks, and then each exception; empty if nothing was."""
+
+    def told(machine: Machine) -> str:
+        cpu = [] if machine.cpu is None else [f"CPU {machine.cpu:g}x"]
+        sync = [] if machine.fsync is None else [f"{exact_duration(machine.fsync)} per sync"]
+        rate = machine.bandwidth
+        card = [] if rate is None else [f"a card of {_bits_text(rate)}" if rate else "an unlimited card"]
+        return " and ".join([*cpu, *sync, *card])
+
+    common = told(Machine(of="", cpu=None if trial.cpu == 1 else trial.cpu, fsync=trial.fsync))
+    return ", ".join(filter(None, [common, *(f"{each.of} with {told(each)}" for each in trial.machines)]))
+
+
 def _placement(trial: Trial) -> str:
     return placement(trial.network, trial.nodes, trial.workload.clients)
 
@@ -207,6 +221,7 @@ FIELDS: tuple[tuple[str, Callable[[Trial], str]], ...] = (
     ("protocol", lambda trial: trial.protocol),
     ("mistake in it", lambda trial: trial.mutant or ""),
     ("servers", lambda trial: str(trial.nodes)),
+    ("machines", machines_text),
     ("parameters", _params),
     ("load", _load),
     ("operations", operations_text),
