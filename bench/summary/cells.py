@@ -41,6 +41,7 @@ class Group:
 
     ``same_faults`` names the conditions that change no fault.
     ``cell`` has the values of all axes. ``expected`` maps a metric and the name of a paper or formula to its value.
+    ``called`` is what a study calls it, in place of its axes.
     """
 
     point: Mapping[str, Any]
@@ -53,6 +54,7 @@ class Group:
     same_faults: tuple[str, ...] = ()
     cell: Mapping[str, Any] = field(default_factory=dict)
     expected: Mapping[tuple[str, str], float] = field(default_factory=dict)
+    called: str = ""
 
     @property
     def parts(self) -> tuple[Group, ...]:
@@ -79,7 +81,7 @@ class Group:
     @property
     def name(self) -> str:
         """Its axes and their values, for a sentence."""
-        return point_text(self.point) or self.protocol
+        return self.called or point_text(self.point) or self.protocol
 
     @property
     def counted(self) -> list[Result]:

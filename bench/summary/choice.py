@@ -2,14 +2,16 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
-from typing import Any
+from typing import Any, NamedTuple
 
 from ..checkers import harm as harms
 from ..metrics.catalog import LONGEST_OUTAGE, OUTAGE, UNSERVED
 from ..results.decision import Difference, Judgement, Risk
+from ..stats.compromise import at_the_knee
 from ..stats.contest import CHALLENGERS, DECIDED, EQUAL, Entry, Form, Reason, standing
 from ..stats.decision import ANSWER, Frequency, Standard
 from ..stats.sample import Sample
@@ -17,7 +19,7 @@ from .cells import Group
 from .differences import Side, clear_differences, concession
 from .goals import Goal
 from .judging import Finding, Outcome
-from .metrics import Measure, counts, measure
+from .metrics import Measure, Reading, counts, measure
 from .outcomes import UNRECOVERED, VIOLATION, VOID, avoidable, has, is_final, set_aside, worst_frequencies
 from .promises import risk_of, stronger_than
 from .unresolved import OpenBound, often_beyond
@@ -50,6 +52,8 @@ class Decision:
         standard: by which its differences are tested.
         findings: what the trials of each cell say of each bound, by its text.
         futile: it is undecided, and further trials under the same load would not change that.
+        compromise: the winner is the knee of the front.
+        keeps: the winner is the user's present setting.
     """
 
     conditions: Mapping[str, Any]
@@ -72,6 +76,8 @@ class Decision:
     standard: Standard = ANSWER
     findings: Mapping[Group, Mapping[str, Finding]] = field(default_factory=dict)
     futile: bool = False
+    compromise: bool = False
+    keeps: bool = False
 
     @cached_property
     def unresolved(self) -> dict[Group, dict[str, OpenBound]]:
@@ -164,7 +170,7 @@ class Decision:
     def conceded(self, rival: Group) -> dict[Measure, float]:
         """If a later gain decided against a rival, the share by which the winner may be worse in earlier metrics."""
         cause = self.ruled_out.get(rival)
-        if self.form != DECIDED or self.winner is None or not isinstance(cause, Measure):
+        if self.form != DECIDED or self.compromise or self.winner is None or not isinstance(cause, Measure):
             return {}
         earlier = self.ranking[: self.ranking.index(cause)]
         shares = {each: concession(sample_of(self.winner, each), sample_of(rival, each)) for each in earlier}
@@ -206,8 +212,54 @@ def sample_of(group: Group, metric: Measure) -> Sample:
     """One metric of a cell, by seed."""
     trials = [each for each in group.worst(metric).trials if metric.harm or counts(each)]
     sample = Sample.of({each.seed: metric.read(each) for each in trials}, metric.maximise)
+    if metric.quantile != 0.5 and sample.ranges:
+        value, least, most = Reading.over(map(Reading, sample.points, sample.least, sample.most), metric.quantile)
+        sample = replace(sample, estimate=(least, most), value=value, q=metric.quantile)
     found = group.estimate(metric) if metric.harm or metric.pooled else None
     return sample if found is None else replace(sample, pooled=found.value)
+
+
+def alike(one: Group, other: Group, ranking: Sequence[Measure], among: int) -> bool:
+    """Whether the trials tell two of so many settings apart in no metric. Each pair may seem to differ by luck."""
+    standard = ANSWER.among(math.comb(max(2, among), 2) * len(ranking))
+    pairs = ((sample_of(one, each), sample_of(other, each)) for each in ranking)
+    return not any(own.beats(theirs, standard) or theirs.beats(own, standard) for own, theirs in pairs)
+
+
+class Screening(NamedTuple):
+    """What counts against each cell before any is ranked.
+
+    Attributes:
+        seen, outcomes: how often it had each bad outcome, and whether that is often enough.
+        findings, aside: as those of a :class:`Decision`.
+        within: the outcomes of the cells that meet the bounds. Only these show that an outcome can be avoided.
+    """
+
+    seen: dict[Group, dict[str, Frequency]]
+    outcomes: dict[Group, dict[str, bool]]
+    findings: dict[Group, dict[str, Finding]]
+    aside: dict[Group, list[str]]
+    within: dict[Group, dict[str, bool]]
+
+
+def screen(groups: Sequence[Group], goal: Goal, excluded: Mapping[Group, Sequence[str]]) -> Screening:
+    """Set aside the cells that miss a bound, are void, or have a bad outcome. The arguments are those of ``decide``."""
+    seen = {group: worst_frequencies(cell.trials for cell in group.parts) for group in groups}
+    outcomes = {group: {name: has(name, found) for name, found in seen[group].items()} for group in groups}
+    ruled_out = goal.avoidable_among(groups)
+    findings = {group: goal.findings(group, ruled_out) for group in groups}
+    missed = {group: [text for text, each in findings[group].items() if not each.passes] for group in groups}
+    aside = {group: texts for group, texts in missed.items() if texts}
+    aside |= {group: [VOID] for group in groups if not all(cell.counted for cell in group.parts)}
+    for group in (each for each in groups if excluded.get(each)):
+        aside[group] = [*dict.fromkeys([*aside.get(group, ()), *excluded[group]])]
+    within = {group: outcomes[group] for group in groups if group not in aside}
+    return Screening(seen, outcomes, findings, aside | set_aside(within, _bounded(goal)), within)
+
+
+def _bounded(goal: Goal) -> list[str]:
+    """The bad outcomes that a goal judges by a bound of its own, or allows."""
+    return [*(goal.columns[bound.key] for bound in goal.bounds), *goal.allowed]
 
 
 def decide(
@@ -217,6 +269,9 @@ def decide(
     goal: Goal,
     decisions: int = 1,
     shown: Sequence[Measure] = (),
+    *,
+    excluded: Mapping[Group, Sequence[str]] | None = None,
+    present: Group | None = None,
 ) -> Decision:
     """Set aside the cells with a bad outcome, rank the rest, and find out what the trials show.
 
@@ -227,17 +282,11 @@ def decide(
         goal: the user's bounds.
         decisions: how many are made in the same sweep. They share the chance of a false claim.
         shown: the table's metrics. They say which of several equal cells is marked.
+        excluded: the bad outcomes and the bounds for which a cell is known to be out, whatever further trials show.
+        present: the user's setting, which leads unless the leader is shown to differ from it.
     """
-    seen = {group: worst_frequencies(cell.trials for cell in group.parts) for group in groups}
-    outcomes = {group: {name: has(name, found) for name, found in seen[group].items()} for group in groups}
-    ruled_out = goal.avoidable_among(groups)
-    findings = {group: goal.findings(group, ruled_out) for group in groups}
-    missed = {group: [text for text, each in findings[group].items() if not each.passes] for group in groups}
-    aside = {group: texts for group, texts in missed.items() if texts}
-    aside |= {group: [VOID] for group in groups if not all(cell.counted for cell in group.parts)}
-    bounded = [*(goal.columns[bound.key] for bound in goal.bounds), *goal.allowed]
-    within = {group: outcomes[group] for group in groups if group not in aside}
-    aside |= set_aside(within, bounded)
+    excluded, bounded = excluded or {}, _bounded(goal)
+    seen, outcomes, findings, aside, within = screen(groups, goal, excluded)
     left = [group for group in groups if group not in aside]
     # Where every cell did the same harm, doing less of it comes before speed.
     shared = [name for name in harms.WORDS if left and all(outcomes[group].get(name) for group in left)]
@@ -254,12 +303,22 @@ def decide(
         group: _entry(group, seen[group], aside.get(group, ()), counting, ranking, goal, findings[group])
         for group in groups
     }
-    found = standing(entries, standard, strict=bool(goal.order), allows=allowed_harms)
+    for group in (each for each in groups if excluded.get(each)):
+        own = entries[group]
+        entries[group] = replace(own, final=[*own.final, *excluded[group]], refuted=own.refuted or excluded[group][0])
+    if goal.compromise:
+        found = at_the_knee(entries, allowed_harms)
+    else:
+        found = standing(entries, standard, strict=bool(goal.order), allows=allowed_harms)
 
     def causes(reasons: Mapping[Group, Reason]) -> dict[Group, Cause]:
         return {group: ranking[each] if isinstance(each, int) else each for group, each in reasons.items()}
 
     winner = _best_shown(found.remaining, shown) if found.form == EQUAL else found.leader
+    doubts = dict(found.doubts)
+    if winner and present in left and present in found.remaining and alike(present, winner, ranking, len(left)):
+        doubts |= {winner: doubts[present]} if present in doubts else {}
+        winner = present
     decision = Decision(
         conditions,
         tuple(groups),
@@ -268,13 +327,15 @@ def decide(
         tied=tuple(group for group in found.remaining if group is not winner),
         form=found.form,
         ruled_out=causes(found.ruled_out),
-        doubts=causes(found.doubts),
+        doubts=causes(doubts),
         ranking=tuple(ranking),
         rivals=tuple(group for group in (found.leader, *found.rivals) if group is not None and group is not winner),
         shown=tuple(shown),
         standard=standard,
         findings=findings,
         futile=found.futile,
+        compromise=goal.compromise,
+        keeps=present is not None and winner is present,
     )
     if winner is None:
         return decision
@@ -329,6 +390,8 @@ def _entry(
         counted = [each for each in trials if counts(each)]
         missed = sum(bound.text in goal.broken_by([each]) for each in counted)
         outcomes[bound.text] = Frequency(missed, len(counted))
+        if bound.tolerated:  # further trials may bring its share back within that
+            continue
         if not bound.limit or metric.always or ((pool := metric.pool(trials)) and often_beyond(pool, missed)):
             events.append(bound.text)
     outcomes |= {name: found for name, found in seen.items() if name in counting}

@@ -17,6 +17,7 @@ from typing import Protocol
 from ..checkers.harm import WORDS as HARMS
 from ..errors import UsageError, unknown_name
 from ..metrics.catalog import ANY_HARM, LONGEST_OUTAGE, metric_of
+from ..stats.decision import Frequency
 from ..trial import Result
 from ..trial.programs import OWN_METRIC
 from ..units import parse_duration, seconds
@@ -53,6 +54,8 @@ class Bound:
         more: it is a lower bound.
         never: it asks for no event at all in its time.
         written: the limit as ``text`` has it; empty with ``never``.
+        tolerated: the share of trials that may break it, if a study's constraint says so.
+        at_least: the lower limit of a constraint that also has an upper one.
     """
 
     key: str
@@ -62,6 +65,8 @@ class Bound:
     more: bool = False
     never: bool = field(default=False, compare=False)
     written: str = field(default="", compare=False)
+    tolerated: float | None = None
+    at_least: float | None = None
 
     @classmethod
     def of(cls, key: str, limit: float, written: str, unit: str, more: bool = False) -> Bound:
@@ -71,7 +76,12 @@ class Bound:
     @property
     def limits(self) -> Limits:
         """The values that it allows."""
-        return Limits(at_least=self.limit) if self.more else Limits(at_most=self.limit)
+        return Limits(at_least=self.limit) if self.more else Limits(self.limit, self.at_least)
+
+    def missed_in(self, metric: Measure, trials: Sequence[Result]) -> Frequency:
+        """In how many of the trials that measured its metric it may be broken."""
+        flags = self.limits.breaches(metric.against_bounds(trials))
+        return Frequency(sum(flags), len(flags))
 
 
 @dataclass(frozen=True)
@@ -85,6 +95,7 @@ class Goal:
         higher: the columns of a script or a program of which, by the wording of the goal, more is better.
         allowed: the harms that count against no setting.
         titles, shares: what a script declares about its own metrics; see :class:`bench.sweep.Sweep`.
+        compromise: the objectives have no order, so the knee of their front is chosen.
     """
 
     bounds: tuple[Bound, ...] = ()
@@ -94,6 +105,7 @@ class Goal:
     allowed: tuple[str, ...] = ()
     titles: Mapping[str, str] = field(default_factory=dict)
     shares: tuple[str, ...] = ()
+    compromise: bool = False
 
     def with_own(self, titles: Mapping[str, str], shares: Sequence[str], maximised: Sequence[str] = ()) -> Goal:
         """The goal with what a script declares about its metrics. Its bounds then name them as the table does."""
@@ -119,14 +131,28 @@ class Goal:
         if not isinstance(trials, Group):
             return self.measure(self.columns[bound.key], trials), trials
         metric = self.measure(self.columns[bound.key], trials.trials)
-        return metric, trials.worst(metric).trials
+        if bound.tolerated is None or len(trials.parts) == 1:
+            return metric, trials.worst(metric).trials
+
+        def badness(cell: Group) -> tuple[Outcome, bool, float]:
+            found = judge(metric, bound.limits, cell.trials, tolerated=bound.tolerated)
+            return found.outcome, not found.passes, bound.missed_in(metric, cell.trials).share
+
+        return metric, max(trials.parts, key=badness).trials
 
     def findings(self, trials: Sequence[Result] | Group, avoidable: Collection[str] = ()) -> dict[str, Finding]:
         """What a cell's trials say of each bound, by its text. ``avoidable`` is from :meth:`avoidable_among`."""
         found = {}
         for bound in self.bounds:
             metric, own = self.judged_by(bound, trials)
-            found[bound.text] = judge(metric, bound.limits, own, per_month=bound.unit in PERIODS, avoidable=avoidable)
+            found[bound.text] = judge(
+                metric,
+                bound.limits,
+                own,
+                tolerated=bound.tolerated,
+                per_month=bound.unit in PERIODS,
+                avoidable=avoidable,
+            )
         return found
 
     def avoidable_among(self, settings: Sequence[Group]) -> set[str]:

@@ -164,6 +164,7 @@ class Measure:
         read: its reading in one trial; None if it was not measured.
         own: a script measures it.
         pooled: it is a script's share of bad cases. Its estimate is the mean, because a median would hide rare ones.
+        quantile: over the trials, which is its estimate. Only a study's objective has another than the median.
     """
 
     name: str
@@ -173,6 +174,7 @@ class Measure:
     read: Callable[[Result], Reading | None]
     own: bool = False
     pooled: bool = False
+    quantile: float = 0.5
 
     @property
     def built_in(self) -> str:
@@ -195,7 +197,7 @@ class Measure:
         A median would hide rare harm, so a harm has its share over all trials, void ones included, and its range.
         """
         listed = [each for each in trials if self.harm or counts(each)]
-        found = Estimate.of(reading for each in listed if (reading := self.read(each)) is not None)
+        found = Estimate.of((reading for each in listed if (reading := self.read(each)) is not None), self.quantile)
         if found is None or not (self.harm or self.pooled) or len(found.readings) == 1:
             return found
         shares = [each.value for each in found.readings]

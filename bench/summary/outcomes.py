@@ -16,6 +16,10 @@ from .metrics import counts, script_measure
 Key = TypeVar("Key")
 
 VIOLATION, OVERLOAD, UNPROVEN, UNRECOVERED, VOID = "violation", "overload", "unproven", "unrecovered", "void"
+NOT_HELD, OUTSIDE, IN_DOUBT, TOO_FEW = "a longer trial", "the searched range", "a safer finalist", "too few results"
+OF_A_STUDY = (NOT_HELD, OUTSIDE, IN_DOUBT, TOO_FEW)
+"""What only a study holds against a finalist: a rate that was not sustained, a default that the user did not offer as a
+choice, a bound that its trials do not prove although those of another do, and objectives that were seldom measured."""
 IN_THE_MEDIAN = (UNSERVED, "needless_elections", "falsely_refused")
 """Columns that are a bad outcome if the median trial has any."""
 RISKS = {harm: f"risk_of_{harm}" for harm in harms.WORDS}

@@ -58,6 +58,7 @@ class Summary:
         script_metric: the column of a script's ``metric``, if it names one.
         own_table: whether a script has named all metrics of the first table.
         declared: the metrics that the script's parts and models name, without those of parts that did not run.
+        noun, verb: what the answer calls a group, and how it begins if it is decided. A study has others.
     """
 
     groups: tuple[Group, ...]
@@ -73,6 +74,8 @@ class Summary:
     script_metric: Sequence[str] = ()
     own_table: bool = False
     declared: tuple[Measure, ...] = ()
+    noun: str = "setting"
+    verb: str = "Choose"
 
     @property
     def answering(self) -> Summary:

@@ -19,7 +19,6 @@ from ..exits import EXIT_INTERRUPTED
 from ..literal import escaped_output
 from ..provenance import provenance
 from ..report.sentences import lost_hosts
-from ..report.sentences.reservations import reservations
 from ..results import mirror
 from ..results.grid import axis_title
 from ..results.lock import alone
@@ -186,25 +185,21 @@ class Tuning:
             rows = self._raced(rows, measuring, lambda rows: longer.confirmed(rows, len(found.candidates)))
         contest = Contest(rows, study)
         finalists = contest.finalists()
-        lines, best, undecided = advice.answer(contest, finalists)
-        first, *rest = advice.with_harm(lines, rows, finalists, best, scripted=not study.command)
-        lead = [first, *limits(study, found, rows, best)]
-        lead += feasibility.verdict(study, rows, best) * feasibility.is_resolved(contest)
-        lead += feasibility.left_open(contest)
+        best = None if contest.winner is None else finalists[contest.winner]
+        first, *lead = advice.choice(contest, _afresh(study, self.options))
+        lead.insert(0, " ".join([first, *advice.harm(contest, finalists)]))
+        lead += [*limits(study, found, rows, best), *feasibility.verdict(contest)]
+        rest = advice.rests_on(contest, finalists)
         curves, margins = sampled.around(contest, longer.failures)
         (lead if len(margins) == 1 else rest).extend(margins)
         lead += [*ends.told(contest), *promised.told(study)]
         lead += _out_of_time(budget, len(found.candidates))
-        comparisons = advice.compare(rows, finalists, best, study, contest.judgement)
+        comparisons = advice.compare(contest, finalists)
         if best is None:
             lead, rest = [*lead, *rest], []
         else:
-            lead += advice.gain(contest, finalists, best, comparisons)
-            lead += advice.beside_its_rival(contest, finalists, best)
-            lead += [*longer.told(best.point), *advice.caveats(contest, finalists, best)]
-        if reserved := reservations([row.group for row in rows], _afresh(study, self.options)):
-            lead += map(str.strip, " ".join(reserved).splitlines())
-        rest += feasibility.told(study, rows, finalists, best)
+            lead += [*advice.gain(contest, finalists, comparisons), *longer.told(best.point)]
+        rest += feasibility.told(contest, finalists, best)
         if void := advice.all_void(rows):
             lead, rest = void, []
         stored = measuring.log.of_version(measuring.identity)
@@ -223,8 +218,8 @@ class Tuning:
             lead=len(lead),
             details=advice.details(finalists, study),
             recommended=None if best is None else best.name,
-            undecided=undecided,
-            form=None if void else contest.standing.form,
+            undecided=best is not None and 0 < len(best.alike) == len(contest.safe) - 1,
+            form=None if void else contest.decision.form,
             finalists=tuple(finalists),
             comparisons=tuple(comparisons),
             left_out=tuple(promised.left_out(study)),

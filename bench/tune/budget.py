@@ -7,7 +7,6 @@ from collections.abc import Callable, Sequence
 
 from ..stats.significance import FEWEST
 from ..sweep.race import BUDGET_S
-from .choice import aims_of
 from .declarations import scale_of
 from .measuring import Wanted
 from .study import Study
@@ -20,7 +19,7 @@ def fresh_trials(study: Study) -> int:
     """Return the trials of the first finalists under one condition. A frugal study may add a safer candidate."""
     if study.fitted:
         rivals = any(scale_of(each) is None for each in study.parameters.values())
-        return study.confirm * (len(study.defaults) + rivals + min(study.finalists, len(aims_of(study))))
+        return study.confirm * (len(study.defaults) + rivals + min(study.finalists, len(study.aims)))
     finalists = study.finalists + (study.frugal and bool(study.constraints))
     points = study.points
     return study.confirm * (len(study.defaults) + (finalists if points is None else min(finalists, len(points))))

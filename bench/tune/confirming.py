@@ -5,44 +5,46 @@ The candidates that did best owe part of it to their seeds, and only seeds that 
 
 from __future__ import annotations
 
-import math
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
 
 import msgspec
 
-from ..results.decision import Difference, Judgement
-from ..stats.contest import EQUAL, Entry, Standing, best_of
-from ..stats.decision import ANSWER, Frequency
+from ..checkers import harm as harms
+from ..results.decision import Judgement
+from ..stats.compromise import costs_of, pareto
 from ..stats.intervals import share
-from ..stats.sample import Sample
-from ..summary import Group
-from ..summary import metrics as summary
-from ..summary.choice import allowed_harms
-from ..summary.differences import Side, clear_differences
-from ..summary.outcomes import RISKS, VOID, is_final
-from ..summary.promises import risk_of
+from ..summary import Decision, Group
+from ..summary.choice import alike, decide, sample_of, screen
+from ..summary.metrics import measure as measure_of
+from ..summary.outcomes import IN_DOUBT, NOT_HELD, OUTSIDE, RISKS, TOO_FEW, VIOLATION, VOID
 from . import metrics
-from .choice import costs_of, pareto, samples_in, samples_of, standing_of
+from .as_cells import Finals, Terms, as_measured
 from .conditions import by_condition
-from .declarations import Objective, Point
+from .declarations import Point
 from .log import Measurement, harm_of, same_point, written
 from .measuring import Wanted
 from .outcome import Estimate, Finalist, Kept, fresh_seeds
-from .search import MOST_VOID, STUCK, VIOLATIONS, Candidate, Search, broken_flags, finalists, hardest, same_setting
-from .study import YOURS, Study
+from .search import (
+    MOST_VOID,
+    STUCK,
+    VIOLATIONS,
+    Candidate,
+    Search,
+    broken_flags,
+    finalists,
+    hardest,
+    same_setting,
+    value,
+)
+from .study import YOURS, Study, shown_name
 from .tie_break import safest
 from .unresolved import best_in_doubt, finding_of, open_constraints
 
 Measure = Callable[[Sequence[Wanted]], list[Measurement]]
 GoesOn = Callable[[], bool]
 """Is asked before a further finalist is measured, and returns whether the budget allows that."""
-
-NOT_HELD = "a longer trial"
-"""What rules out a finalist whose rate was not sustained."""
-OUTSIDE = "the searched range"
-"""What rules out a protocol's default that the user did not offer as a choice. It is measured only for comparison."""
 
 
 @dataclass(frozen=True)
@@ -70,14 +72,13 @@ class Again:
         """With the trials of the search: a rare loss need not come up again on the fresh seeds."""
         return [*self.found, *self.searched]
 
-    @property
-    def group(self) -> Group:
-        """All its trials as a cell of a summary."""
-        return Group(self.point, "", tuple(metrics.results(self.every)))
-
-    def estimates(self, study: Study) -> list[summary.Estimate | None]:
-        """One for each objective."""
-        return [metrics.estimate(self.found, each) for each in study.objectives]
+    def title(self, study: Study) -> str:
+        """Its settings, and whose they are. The number that the search gave a candidate means nothing to a reader."""
+        settings = study.described(self.point)
+        if self.name == YOURS:
+            return f"{shown_name(YOURS)} ({settings})"
+        whose = self.name if "," in self.name or self.name.endswith("default") else f"{self.name}'s default"
+        return f"{settings} ({whose})" if self.default else settings
 
 
 def again(
@@ -157,128 +158,94 @@ def _kept(flags: Sequence[bool], tolerated: float = 0.0, *, computed: bool = Fal
     return Kept(broken=broken, trials=n, share=Estimate.of(found), tolerated=tolerated, word=word, computed=computed)
 
 
-def apart(a: Again, b: Again, objective: Objective, comparisons: int) -> bool:
-    """Whether the trials show that two differ in an objective, as one of so many comparisons."""
-    samples = samples_in(objective, [a.found, b.found], (0, 1))
-    return len(best_of(dict(enumerate(samples)), ANSWER.among(comparisons))) == 1
-
-
 class Contest:
-    """The finalists under the constraints of a study. All numbers in its attributes are indices of ``rows``.
+    """The finalists of a study, judged as the cells of a sweep. All numbers in its attributes are indices of ``rows``.
 
     Attributes:
-        estimates, constraints: of each row.
-        unresolved: of each row, the constraints of which its trials cannot tell.
-        aside: of each row, the bad outcomes for which it is set aside.
-        feasible: those that keep the constraints and are not set aside.
+        groups, constraints: of each row.
+        feasible: those that keep the constraints and have no bad outcome that another avoids.
         safe: those of them that are not passed over for a safer one.
-        front: those of the safe ones that no other dominates.
-        samples: of each row, one for each objective.
+        ranking: a metric for each objective.
     """
 
     def __init__(self, rows: Sequence[Again], study: Study) -> None:
         self.rows, self.study = rows, study
-        self.estimates = [row.estimates(study) for row in rows]
+        self._terms = Terms(study, of_trials=any(metrics.results(row.found) for row in rows))
+        self.groups = [self._terms.group(row.point, row.title(study), row.found, row.searched) for row in rows]
         self.constraints = [kept(row.found, study, row.searched) for row in rows]
-        self.unresolved = [open_constraints(row.found, study) for row in rows]
-        outside = [bool(study.command) and row.default and not study.inside(row.point) for row in rows]
-        admitted = [self._admitted(at) and not outside[at] for at in range(len(rows))]
-        bad = metrics.aside([metrics.outcomes(row.every, study) for row in rows], admitted)
-        for at, row in enumerate(rows):  # the candidate that rules a harm out need not be a finalist
-            risks = [name for name in RISKS.values() if row.candidate and name in row.candidate.aside]
-            risks += [RISKS[harm] for harm in [study.allowed_harm(row.point)] if harm]
-            bad[at] = tuple(dict.fromkeys([*risks, *bad[at]]))
-        self.aside = [
-            bad[at] + (NOT_HELD,) * (row.held is False) + (OUTSIDE,) * outside[at] for at, row in enumerate(rows)
-        ]
-        self.feasible = [at for at in range(len(rows)) if admitted[at] and not self.aside[at]]
+        self._excluded = {group: self._out(at) for at, group in enumerate(self.groups)}
+        self._screened = screen(self.groups, self._terms.goal, self._excluded)
+        self.feasible = [at for at, group in enumerate(self.groups) if group not in self._screened.aside]
         self.safe = [self.feasible[at] for at in safest([rows[at].found for at in self.feasible], study)]
-        self.samples: list[list[Sample]] = samples_of([row.found for row in rows], self.safe, study)
-        self.front = [self.safe[at] for at in pareto(costs_of([self.samples[at] for at in self.safe]))]
+        self._excluded |= {self.groups[at]: [IN_DOUBT] for at in self.feasible if at not in self.safe}
+        self.ranking = [as_measured(each, [self.groups[at] for at in self.safe]) for each in self._terms.ranking]
+
+    def _out(self, at: int) -> list[str]:
+        """What the search and the study know against a finalist, and no further trial would take back."""
+        row, study, texts = self.rows[at], self.study, {each.key: each.text for each in self._terms.goal.bounds}
+        unresolved = open_constraints(row.found, study)
+        broken = [name for name, each in self.constraints[at].items() if each.word in ("broken", "unknown")]
+        found = [texts[name] for name in broken if name in texts and name not in unresolved]
+        # The candidate that rules a harm out need not be a finalist.
+        found += [name for name in RISKS.values() if row.candidate and name in row.candidate.aside]
+        found += [RISKS[harm] for harm in [study.allowed_harm(row.point)] if harm]
+        found += [NOT_HELD] * (row.held is False)
+        found += [OUTSIDE] * (bool(study.command) and row.default and not study.inside(row.point))
+        is_void = any(sum(not each.counts for each in part) > MOST_VOID * len(part) for part in by_condition(row.found))
+        measured = metrics.comparable([value(row.found, each) for each in study.objectives])
+        return found or [TOO_FEW] * (is_void or not measured)
 
     @cached_property
-    def standing(self) -> Standing[int]:
-        """The form of the answer, and the rows that the trials have not ruled out."""
-        outcomes = {name for names in self.aside for name in names} - {NOT_HELD, OUTSIDE}
-        entries = {at: self._entry(at, sorted(outcomes)) for at in range(len(self.rows))}
-        return standing_of(entries, self.study, lambda at, by: allowed_harms(self.rows[at].group, self.rows[by].group))
+    def decision(self) -> Decision:
+        """Who leads, who is ruled out, and the form of the answer."""
+        present = next((group for group, row in zip(self.groups, self.rows, strict=True) if row.name == YOURS), None)
+        done = harms.done(harms.total(each.harm for row in self.rows for each in row.found))
+        shown = [*self.ranking, *map(measure_of, done)]
+        goal = self._terms.goal
+        found = decide({}, self.groups, self.ranking, goal, shown=shown, excluded=self._excluded, present=present)
+        # The search chose the leader for its first objective, even if no other finalist is left to show that.
+        return found if found.merits else replace(found, merits=(self.ranking[0],), best=True)
+
+    def summary(self, command: str = "") -> Finals:
+        """The decision as the sentences of a sweep take it. ``command`` runs a study without a script again."""
+        found, study = self.decision, self.study
+        summary = Finals(found.groups, found.shown, found.ranking, self._terms.goal, command=command, decision=found)
+        alone = len(study.placeholders) == len(study.parameters)
+        holds = "The system withstands the fault with" if alone else "The bounds hold with"
+        return replace(summary, noun="finalist", verb=holds if study.placeholders else summary.verb)
 
     @property
     def winner(self) -> int | None:
-        """The row that leads; None if none is feasible. The present setting leads unless another is shown better."""
-        leader = self.standing.leader
-        mine = (at for at in self.standing.remaining if at in self.safe and self.rows[at].name == YOURS)
-        return next((at for at in mine if leader is not None and self._alike(at, leader)), leader)
+        """The row that leads; None if none is feasible."""
+        return None if (winner := self.decision.winner) is None else self.groups.index(winner)
 
     @property
-    def rivals(self) -> list[int]:
-        """The rows beside the winner that no trial has refuted, the nearest first."""
-        return [at for at in (self.standing.leader, *self.standing.rivals) if at is not None and at != self.winner]
+    def judgement(self) -> Judgement:
+        """The decision as it is stored, with the names of the study's objectives and constraints."""
+        found, names = self.decision.stored(), self._terms.names
+        return msgspec.structs.replace(
+            found,
+            ruled_out=tuple((point, names.get(cause, cause)) for point, cause in found.ruled_out),
+            differences=tuple(
+                msgspec.structs.replace(each, metric=names.get(each.metric, each.metric)) for each in found.differences
+            ),
+            unresolved=tuple((point, names[text]) for point, text in found.unresolved),
+        )
 
     @cached_property
-    def judgement(self) -> Judgement:
-        """The decision as it is stored."""
-        found, rows, winner = self.standing, self.rows, self.winner
-        rival = next(iter(self.rivals), None)
-        causes = {
-            at: why if isinstance(why, str) else self.study.objectives[why].name for at, why in found.ruled_out.items()
-        }
-        differences: tuple[Difference, ...] = ()
-        if winner is not None and rival is not None:
-            sides = {
-                each.name: (self._side(winner, at), self._side(rival, at))
-                for at, each in enumerate(self.study.objectives)
-            }
-            differences = clear_differences(sides, proven=causes.get(rival, ""))
-        sound = [row.group for at, row in enumerate(rows) if not self.constraints[at][VIOLATIONS].broken]
-        equal = [rows[at].group for at in found.remaining if found.form == EQUAL]
-        return Judgement(
-            form=found.form,
-            leader=None if winner is None else rows[winner].point,
-            remaining=tuple(rows[at].point for at in found.remaining),
-            ruled_out=tuple((rows[at].point, cause) for at, cause in causes.items()),
-            rival=None if rival is None else rows[rival].point,
-            differences=differences,
-            risk=None if winner is None else risk_of(rows[winner].group, sound, equal),
-            unresolved=tuple((rows[at].point, name) for at in found.remaining for name in self.unresolved[at]),
-            futile=found.futile,
-        )
-
-    def _side(self, row: int, objective: int) -> Side:
-        return Side(
-            self.samples[row][objective], metrics.estimate(self.rows[row].found, self.study.objectives[objective])
-        )
-
-    def _entry(self, at: int, bad: Sequence[str]) -> Entry:
-        """A row as a contest sees it. More trials may clear it of a bad outcome, or of a constraint in doubt."""
-        row, constraints, unresolved = self.rows[at], self.constraints[at], self.unresolved[at]
-        outcomes = {name: metrics.frequency(row.every, name) for name in bad}
-        outcomes |= {name: Frequency(each.broken, each.trials) for name, each in constraints.items()}
-        aside = [*(name for name, each in constraints.items() if each.word not in ("holds", "likely")), *self.aside[at]]
-        lasting = [name for name in aside if name in (NOT_HELD, OUTSIDE, *RISKS.values())]
-        lasting += [name for name, each in constraints.items() if each.word in ("broken", "unknown")]
-        lasting = [name for name in lasting if name not in unresolved]
-        if at not in self.safe and not aside:  # its trials were void or measured too little, or another is safer
-            aside = lasting = [VOID]
-        final = lasting + [name for name in aside if is_final(name)]
-        name = self.study.described(row.point)
-        refuted, blind = next(iter(lasting), ""), any(each.blind for each in unresolved.values())
-        return Entry(name, self.samples[at], outcomes, aside, final, refuted, [*unresolved], blind)
-
-    def _admitted(self, at: int) -> bool:
-        row = self.rows[at]
-        return (
-            row.held is not False
-            and all(each.word in ("holds", "likely") for each in self.constraints[at].values())
-            and metrics.comparable([math.nan if each is None else each.value for each in self.estimates[at]])
-            and all(sum(not each.counts for each in part) <= MOST_VOID * len(part) for part in by_condition(row.found))
-        )
+    def _front(self) -> list[int]:
+        """The safe rows that no other dominates."""
+        costs = costs_of([[sample_of(self.groups[at], each) for each in self.ranking] for at in self.safe])
+        return [self.safe[at] for at in pareto(costs)]
 
     def _alike(self, one: int, other: int) -> bool:
-        # Every pair is compared in every objective, and each comparison is a chance to see a difference by luck.
-        standard = ANSWER.among(math.comb(max(2, len(self.feasible)), 2) * len(self.study.objectives))
-        pairs = zip(self.samples[one], self.samples[other], strict=True)
-        return not any(own.beats(theirs, standard) or theirs.beats(own, standard) for own, theirs in pairs)
+        return alike(self.groups[one], self.groups[other], self.ranking, len(self.feasible))
+
+    def _bad_outcomes(self, group: Group) -> tuple[str, ...]:
+        """Those for which a finalist is set aside. Its constraints and its counts of trials say the rest."""
+        risks = [RISKS[harm] for each in self._screened.findings[group].values() for harm in each.allowed]
+        said = {*self._screened.findings[group], VIOLATION, VOID, TOO_FEW}
+        return tuple(name for name in dict.fromkeys([*risks, *self._screened.aside.get(group, ())]) if name not in said)
 
     def finalists(self) -> list[Finalist]:
         """Each row as ``study.json`` stores it."""
@@ -297,18 +264,18 @@ class Contest:
             default=row.default,
             source=row.source,
             searched=searched,
-            objectives=dict(zip(names, map(Estimate.stored, self.estimates[at]), strict=True)),
+            objectives={each.name: Estimate.stored(metrics.estimate(row.found, each)) for each in study.objectives},
             constraints=self.constraints[at],
             violations=self.constraints[at][VIOLATIONS].broken,
             void=sum(not each.counts for each in row.found),
             trials=len(row.found),
             feasible=at in self.feasible,
-            front=at in self.front,
+            front=at in self._front,
             alike=tuple(self.rows[other].name for other in others if self._alike(at, other)),
             harm=harmed.total,
             harmful=harmed.harmful,
             passed_over=at in self.feasible and at not in self.safe,
             keys=tuple(each.key for each in row.found) if of_trials else (),
             shown=study.set_to(row.point) if of_trials else {},
-            aside=self.aside[at],
+            aside=self._bad_outcomes(self.groups[at]),
         )

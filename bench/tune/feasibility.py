@@ -6,20 +6,17 @@ import math
 from collections.abc import Sequence
 from dataclasses import replace
 
-from ..report.sentences.phrases import as_sentence
-from ..report.sentences.unresolved import open_text, pooled_text
 from ..report.tables.model import number_text, seconds_text
 from ..stats.rare import MONTH_S, Lengths, Often, longer
 from ..summary import metrics as summary
 from ..summary.goals import MONTH, PERIODS, SHARE, Bound
 from ..summary.outcomes import RISKS
-from ..summary.unresolved import remedy_text
 from ..units import listed, plural
 from . import metrics
 from .advice import value_text
 from .conditions import by_condition
-from .confirming import Again, Contest, apart
-from .declarations import Constraint, Rate, Searched
+from .confirming import Again, Contest
+from .declarations import Rate, Searched
 from .goals import key_of, loosened, name_of, rides_out
 from .outcome import Estimate, Finalist
 from .rates import pooled
@@ -104,9 +101,9 @@ def evidence(row: Again, key: str, study: Study) -> tuple[Often, str] | None:
     return measured, text + (f" (3/T of what was {how})" if measured.rate == 0 else f", {how}")
 
 
-def told(study: Study, rows: Sequence[Again], found: Sequence[Finalist], best: Finalist | None) -> list[str]:
+def told(contest: Contest, found: Sequence[Finalist], best: Finalist | None) -> list[str]:
     """Sentences on the wish; without one, on how often stalls come that the recommended setting does not ride out."""
-    at = {row.name: row for row in rows}
+    study, at = contest.study, {row.name: row for row in contest.rows}
     if not study.bounds:
         if best is None or study.stalls is None:
             return []
@@ -123,7 +120,7 @@ def told(study: Study, rows: Sequence[Again], found: Sequence[Finalist], best: F
         if mine is not None and (text := _known(at[YOURS], bound.key, study)):
             lines.append(f"Your current setting ({mine.settings}): {text}.")
         lines += _too_short(study, bound, found)
-    return lines + [text for bound in study.bounds if (text := _saved(study, bound, rows, found, best))]
+    return lines + [text for bound in study.bounds if (text := _saved(contest, bound, found, best))]
 
 
 def _reached(study: Study, bound: Bound, best: Finalist | None, at: dict[str, Again]) -> list[str]:
@@ -167,41 +164,12 @@ def _known(row: Again, key: str, study: Study) -> str:
     return "" if found is None else found[1]
 
 
-def is_resolved(contest: Contest) -> bool:
-    """Whether the trials show that the winner keeps the constraints, or else that no finalist does."""
-    concerned = contest.standing.remaining if contest.winner is None else [contest.winner]
-    return not any(contest.unresolved[at] for at in concerned)
-
-
-def left_open(contest: Contest) -> list[str]:
-    """The constraints of which the remaining finalists' trials cannot tell, and the load that could."""
-    study, said, remedies = contest.study, [], []
-    texts = {name_of(bound): bound.text for bound in study.bounds}
-    remaining = [(study.described(contest.rows[at].point), contest.unresolved[at]) for at in contest.standing.remaining]
-    for name in (each.name for each in study.constraints):
-        if found := [(setting, bounds[name]) for setting, bounds in remaining if name in bounds]:
-            said.append(open_text(texts.get(name, f"the constraint '{name}'"), found))
-            remedies += [each.remedy for _, each in found]
-    return [" ".join([*said, as_sentence(remedy_text(remedies, options=bool(study.command)))])] if said else []
-
-
-def _pooled(row: Again, constraints: Sequence[Constraint]) -> list[str]:
-    """A sentence for each percentile that was judged on the requests of all trials together."""
-    said = []
-    for each in constraints:
-        metric = summary.measure(each.figure) if isinstance(each.figure, str) else None
-        if metric and (pool := metric.pool(metrics.results(hardest(row.found, each)))):
-            said.append(pooled_text(metric, pool))
-    return said
-
-
-def verdict(study: Study, rows: Sequence[Again], best: Finalist | None) -> list[str]:
-    """In how many trials the recommended setting kept the user's bounds; nothing if there are none."""
-    if not study.bounds:
+def verdict(contest: Contest) -> list[str]:
+    """In how many trials the recommended setting kept the user's bounds; nothing if there are none, or one is open."""
+    study = contest.study
+    if not study.bounds or contest.winner is None or contest.groups[contest.winner] in contest.decision.unresolved:
         return []
-    if best is None:
-        return [f"Your goal ({study.want}) is met by no setting that was tried."]
-    row = next(each for each in rows if each.name == best.name)
+    row = contest.rows[contest.winner]
     rates = [(evidence(row, bound.key, study), bound) for bound in study.bounds if bound.key in study.rates]
     promised = metrics.outcomes(row.every, study)
     open_rates = [
@@ -221,7 +189,7 @@ def verdict(study: Study, rows: Sequence[Again], best: Finalist | None) -> list[
     kept = sum(all(broken_flags([trial], each) == [False] for each in each_trial) for trial in counted)
     kind = "trial" if study.trial is None else "live trial" if study.runtime == "ray" else "simulated trial"
     some = f"{kept} of " * (kept < len(counted))
-    return [f"Your goal ({study.want}) was met in {some}{plural(len(counted), kind)}.{doubt}", *_pooled(row, measured)]
+    return [f"Your goal ({study.want}) was met in {some}{plural(len(counted), kind)}.{doubt}"]
 
 
 def _most_text(found: Often, rate: Rate) -> str:
@@ -235,9 +203,9 @@ def _most_text(found: Often, rate: Rate) -> str:
     return f"{number_text(most)} {rate.name} per {per}"
 
 
-def _saved(study: Study, bound: Bound, rows: Sequence[Again], found: Sequence[Finalist], best: Finalist | None) -> str:
+def _saved(contest: Contest, bound: Bound, found: Sequence[Finalist], best: Finalist | None) -> str:
     """What a somewhat weaker bound would save, if anything. Its limit is ours, not the user's, so it is not named."""
-    rate = study.rates.get(bound.key)
+    study, rows, rate = contest.study, contest.rows, contest.study.rates.get(bound.key)
     if rate is not None and rate.rides_out is not None and study.stalls is not None and study.stalls.assumed:
         return "What a weaker constraint would save depends on shorter stalls: give stall=FILE with times, or FILE@24h."
     if not bound.limit and bound.unit not in (*PERIODS, SHARE):  # one in every trial is not somewhat more than none
@@ -255,8 +223,7 @@ def _saved(study: Study, bound: Bound, rows: Sequence[Again], found: Sequence[Fi
     reached = f"{objective.title} {value_text(other.objectives[objective.name], objective.unit)}"
     if best is None:
         return f"{weaker} would allow {other.settings}: {reached}."
-    mine = next((each for each in rows if each.name == best.name), rows[at])
-    if mine is rows[at] or not apart(rows[at], mine, objective, 1):
+    if other is best or contest.ranking[0] not in contest.decision.differences_from(contest.groups[found.index(other)]):
         return ""
     instead = value_text(best.objectives[objective.name], objective.unit)
     return f"{weaker} would allow {other.settings}: {reached} instead of {instead}."

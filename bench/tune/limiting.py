@@ -24,7 +24,10 @@ def limits(study: Study, search: Search, rows: Sequence[Again], best: Finalist |
         return []
     tried = f"Every candidate ran under {plural(len(study.across), 'condition')}, and its worst case counts."
     if best is None:
-        return [tried]
+        trials = (by_condition(row.every) for row in rows)
+        failing = [{part[0].condition for part in own if _failures(part, study, ())} for own in trials]
+        always = set.intersection(*failing)
+        return [f"{tried} Every finalist fails with {conditions_text(study, always)}." if always else tried]
     own = next(row for row in rows if row.name == best.name)
     bound = _bound(study, search, rows, own)
     worst = []

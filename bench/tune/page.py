@@ -86,7 +86,7 @@ def _stored_opening(result: StudyResult, folder: Path | None) -> Opening:
     note = basis((("live" if result.real else "simulated", each.trials) for each in result.ranked), "finalist")
     found = Opening.of(said[:end], tables.comparison(result), note, doubts)
     found = replace(found, rest=(*found.rest, *said[end:]), facts=result.stated, mark=result.mark)
-    if result.lead > 1 or result.form in (EQUAL, UNDECIDED):  # all of it qualifies the first sentence
+    if result.lead or result.form in (EQUAL, UNDECIDED):  # all of it qualifies the first sentence
         found = replace(found, lead="\n".join(said[: result.lead]), rest=tuple(said[result.lead :]))
     futile = result.decision is not None and result.decision.futile
     if result.form == UNDECIDED and not futile and result.resume and folder is not None:

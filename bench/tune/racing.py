@@ -47,10 +47,10 @@ def raced(rows: Sequence[Again], measuring: Measuring, ends: float, say: Callabl
         rows = with_stored(rows, measuring)
         if repeats := [job for row in rows for each in _disturbed(row, study) if (job := measuring.repeat(each))]:
             return Listed(repeats)
-        found = Contest(rows, study).standing
+        found = Contest(rows, study).decision
         if found.form != UNDECIDED or found.futile:
             return None
-        remaining = [rows[at] for at in sorted(found.remaining)]
+        remaining = [row for row, group in zip(rows, found.groups, strict=True) if group in found.remaining]
         if (text := remaining_text([study.described(row.point) for row in remaining], len(rows))) != said:
             say(said := text)
         turns = [(row.point, next_seeds(_seeds(row), len(remaining), measuring.workers)) for row in remaining]

@@ -18,10 +18,10 @@ from typing import TYPE_CHECKING, Any, Literal
 
 import numpy as np
 
+from ..stats.compromise import pareto
 from ..stats.intervals import share
 from ..summary.outcomes import FATAL
 from . import metrics
-from .choice import pareto
 from .conditions import by_condition
 from .declarations import Choice, Constraint, Objective, Point, Range, Whole, scale_of
 from .log import Measurement, same_point

@@ -6,8 +6,8 @@ import math
 from collections.abc import Sequence
 from itertools import pairwise
 
+from ..stats.compromise import knee
 from .advice import value_text
-from .choice import knee
 from .declarations import Objective
 from .outcome import Finalist
 from .search import signed

@@ -221,6 +221,16 @@ class Study:
         return self.sampler == "fit" and self.points is None
 
     @property
+    def is_ranked(self) -> bool:
+        """Whether the objectives have an order. If not, the study seeks a compromise between them."""
+        return bool(self.want) or len(self.objectives) == 1
+
+    @property
+    def aims(self) -> list[int | None]:
+        """The settings worth finding, each as the index of the objective that comes first. None is the compromise."""
+        return [0] if self.is_ranked else [None, *range(len(self.objectives))]
+
+    @property
     def planned(self) -> int:
         """The number of candidates, which is that of all combinations if they are few."""
         return self.candidates if (points := self.points) is None else len(points)

@@ -8,7 +8,6 @@ from dataclasses import replace
 from typing import Any
 
 from ..report.benchmark.table import axis_columns, legend_of, metric_cell, scores_of
-from ..report.sentences.numbers import POOLED
 from ..report.sentences.phrases import outcome_noun
 from ..report.tables.model import cell_anchor
 from ..results.answer import Choice, Comparison, Metric, Source, words
@@ -17,7 +16,8 @@ from ..results.harmed import harm_in
 from ..results.table import Cell, Column, Table
 from ..summary import Group, Measure
 from ..summary.sweeps import measures_of
-from .advice import ruled_out_by, spanned, text_of
+from ..units import plural
+from .advice import spanned, text_of
 from .as_sweep import Trials
 from .live import LiveResult
 from .log import read
@@ -49,7 +49,7 @@ def comparison(result: StudyResult) -> Comparison:
 
 
 def _count(kept: Kept) -> str:
-    if kept.computed or kept.pooled:
+    if not _is_count(kept):
         return f"{'yes' if kept.broken else 'no'}, {'by calculation' if kept.computed else 'over all trials'}"
     return f"{kept.broken} of {kept.trials}"
 
@@ -66,7 +66,16 @@ def _why_ruled_out(each: Finalist, result: StudyResult) -> str:
     unresolved = result.decision is not None and any(point == each.point for point, _ in result.decision.unresolved)
     if each.passed_over or (unresolved and not each.aside):
         return "the trials leave a constraint in doubt"
-    return ", ".join(ruled_out_by(each, result.labels)) or "too little was observed"
+    broken = [
+        result.labels.get(name, name) + f" in {kept.broken} of {plural(kept.trials, 'trial')}" * _is_count(kept)
+        for name, kept in each.constraints.items()
+        if kept.word in ("broken", "unlikely")
+    ]
+    return ", ".join([*broken, *map(outcome_noun, each.aside)]) or "too little was observed"
+
+
+def _is_count(kept: Kept) -> bool:
+    return not kept.computed and not kept.pooled
 
 
 # --- in the columns of a sweep --------------------------------------------------------------------------------------
@@ -85,12 +94,7 @@ def brief(trials: Trials) -> Table:
     columns = axis_columns(groups)
     labels = len(columns)
     for metric in (each for each in deciding(trials, groups) if each.name not in other):
-        cells = [_metric(metric, group) for group in groups]
-        note = next((each for each in trials.study.objectives if each.column == metric.name), None)
-        # An objective is the median of single trials, and the table must have the number that the answer has.
-        if note is not None and any(each.below == POOLED for each in cells):
-            cells = [_objective(each, note) for each, _ in trials.finalists]
-        columns.append((metric.title, cells))
+        columns.append((metric.title, [_metric(metric, group) for group in groups]))
     rows = [list(row) for row in zip(*(cells for _, cells in columns), strict=True)]
     legend = legend_of(groups, [cell for row in rows for cell in row[labels:]])
     return _judged(Table([Column(name) for name, _ in columns], rows, legend, (), labels, legend=legend), trials)

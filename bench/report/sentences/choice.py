@@ -21,6 +21,7 @@ from ...summary.choice import Cause, sample_of
 from ...summary.contests import identical
 from ...summary.judging import Outcome
 from ...summary.metrics import measure
+from ...summary.outcomes import OF_A_STUDY
 from ...summary.promises import differing_promises
 from ...summary.trends import in_order
 from ...trial.capacity import CAPACITY
@@ -154,11 +155,11 @@ def _under(decisions: Sequence[Decision], summary: Summary) -> str:
 def _names(groups: Sequence[Group], decision: Decision) -> str:
     """``nodes 3 and 5``: where only one axis is a setting, it is named once."""
     if len(groups) == len(decision.groups) > NAMED:
-        return f"all {len(groups)} settings"
+        return f"all {len(groups)} {'finalists' if groups[0].called else 'settings'}"
     groups = sorted(groups, key=decision.groups.index)
     axes = [name for name in groups[0].point if name not in decision.conditions]
     names = [setting_of(group, decision) for group in groups]
-    if len(axes) == 1 and len(names) <= NAMED:
+    if len(axes) == 1 and len(names) <= NAMED and not groups[0].called:
         names[1:] = [show(axes[0], group.point[axes[0]]) for group in groups[1:]]
     return some_of(names)
 
@@ -172,9 +173,12 @@ def _verdict(decision: Decision, summary: Summary, stated: Stated, where: str | 
     if decision.form == DECIDED and decision in summary.trades:
         return [f"Decided{where}, but as a trade: {trade_text(decision, stated)}."]
     if decision.form == DECIDED:
-        said = [wording.decided(setting_of(winner, decision) + where, _reason(decision, winner, summary, stated))]
+        reason, verb = _reason(decision, winner, summary, stated), "Keep" if decision.keeps else summary.verb
+        said = [wording.decided(setting_of(winner, decision) + where, reason, verb)]
     elif decision.form == EQUAL:
         said = [_equal(decision, where, matters=_matters(decision, summary))]
+        # What a study goes on to say is about the one that it recommends.
+        said += [f"{'Keep' if decision.keeps else 'The study recommends'} {winner.called}."] * bool(winner.called)
     else:
         names, doubt = _names(decision.remaining, decision) + where, _doubt(decision, winner, summary, stated)
         said = [wording.undecided(names, len(decision.remaining), doubt), _lead(decision, winner)]
@@ -228,6 +232,9 @@ def _outweighing(decision: Decision, winner: Group, rival: Group, stated: Stated
 
 
 def _reason(decision: Decision, winner: Group, summary: Summary, stated: Stated) -> str:
+    if decision.compromise:
+        metrics = listed([noun_of(each) + stated.once(winner, each) for each in decision.ranking])
+        return f"it is the best compromise between {metrics}"
     if (rival := decision.rival) is not None and _outweighs(decision):
         # After the effects, a metric in which the winner is ahead needs no word on how it could be behind.
         ahead = all(sample_of(winner, each).leads(sample_of(rival, each)) for each in decision.conceded(rival))
@@ -239,25 +246,28 @@ def _reason(decision: Decision, winner: Group, summary: Summary, stated: Stated)
     meets = "may meet" if decision.outcome == Outcome.OPEN else "meets"
     limits = [f"that {meets} {listed([each.text for each in summary.goal.bounds])}"] * bool(summary.goal.bounds)
     limits += [f"without {' or '.join(nouns)}"] * bool(nouns)
+    if any(name in OF_A_STUDY for name in avoided):  # these do not fit into the sentence, and the table has them
+        limits = ["that is not ruled out"]
     if not decision.merits:
-        return f"it is the only setting {' '.join(limits) or 'that is not ruled out'}"
+        return f"it is the only {summary.noun} {' '.join(limits) or 'that is not ruled out'}"
     *earlier, metric = decision.merits
     merit = best_of(metric) + stated.once(winner, metric)
     if metric.built_in in (CAPACITY, THROUGHPUT, *LATENCIES) and not _had_faults(summary) and decision.best:
         reason = f"is the fastest, with {merit}" + "," * bool(earlier or limits)
     else:
         reason = f"has {merit}" if decision.best else f"is among those with {merit}"
+    of_any = summary.goal.bounds or winner.called
     among = [f"of those with {listed([best_of(each) for each in earlier])}"] * bool(earlier)
-    return " ".join(["it", reason, *among, *["of any setting"] * bool(summary.goal.bounds and not among), *limits])
+    return " ".join(["it", reason, *among, *[f"of any {summary.noun}"] * bool(of_any and not among), *limits])
 
 
 def _no_choice(decision: Decision, summary: Summary, where: str) -> str:
     meets = "is shown to meet" if unresolved.bounds_of(decision) else "meets"
-    first = f"no setting {meets} your goal" if summary.goal.bounds else "every setting has a bad outcome"
+    first = f"no {summary.noun} {meets} your goal" if summary.goal.bounds else f"every {summary.noun} has a bad outcome"
     first = f"Undecided{where}, but so far {first}" if decision.form == UNDECIDED else capitalized(first) + where
     cells = [(group, decision.aside[group]) for group in decision.groups]
     parts = [f"{setting_of(group, decision)} {what_it_did(group, did, summary)}" for group, did in cells[: NAMED + 1]]
-    parts += [f"{len(cells) - len(parts)} more are in the table"] * (len(parts) < len(cells))
+    parts += [f"the table has {len(cells) - len(parts)} more"] * (len(parts) < len(cells))
     return f"{first}: {'; '.join(parts)}."
 
 
@@ -266,6 +276,8 @@ def _no_choice(decision: Decision, summary: Summary, where: str) -> str:
 
 def _matters(decision: Decision, summary: Summary) -> bool:
     """Whether equal settings differ in another metric of the table, or in what they promise."""
+    if decision.groups[0].called:  # a study has compared its finalists only in what it was asked about
+        return True
     promises = decision.risk or decision.stronger or differing_promises(decision.remaining)
     return any(map(replace(decision, shown=summary.columns).unequal, decision.tied)) or bool(promises)
 
@@ -330,8 +342,10 @@ def _doubt(decision: Decision, winner: Group, summary: Summary, stated: Stated) 
 def _lead(decision: Decision, winner: Group) -> str:
     """Which setting leads, and the first metric in which its median is better than that of its closest rival."""
     rival, ahead = decision.tied[0], decision.ahead
+    if decision.keeps:
+        return f"Keep {setting_of(winner, decision)}, for now."
     leads = f"So far {quoted(setting_of(winner, decision))} leads"
-    if not ahead or rival in decision.aside:
+    if not ahead or rival in decision.aside or decision.compromise:
         return f"{leads}."
     metric = ahead[0]
     if any(sample_of(group, metric).leads(sample_of(winner, metric)) for group in decision.groups):

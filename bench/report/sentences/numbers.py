@@ -31,7 +31,9 @@ def value_text(measure: Measure, value: float) -> str:
         return seconds_text(value)
     if measure.unit == "share":
         return f"{_number(100 * value, 100)}%"
-    return _number(value) + "/s" * (measure.unit == "operations/s")
+    if measure.unit == "operations/s":
+        return f"{_number(value)}/s"
+    return _number(value) + f" {measure.unit}" * bool(measure.own and measure.unit)  # a study's objective may have any
 
 
 def estimate_text(measure: Measure, found: Estimate) -> str:

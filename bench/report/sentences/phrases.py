@@ -14,9 +14,22 @@ from ...metrics.sustained import overloaded
 from ...results.decision import Difference
 from ...results.grid import axis_title
 from ...summary import Decision, Group, Measure, Summary, measure
+from ...summary.bounds import MEDIAN
 from ...summary.cells import point_text
-from ...summary.outcomes import OVERLOAD, RISKS, UNPROVEN, UNRECOVERED, VIOLATION, VOID
-from ...units import listed
+from ...summary.goals import SHARE
+from ...summary.outcomes import (
+    IN_DOUBT,
+    NOT_HELD,
+    OUTSIDE,
+    OVERLOAD,
+    RISKS,
+    TOO_FEW,
+    UNPROVEN,
+    UNRECOVERED,
+    VIOLATION,
+    VOID,
+)
+from ...units import listed, plural
 from . import wording
 from .numbers import estimate_text
 from .setup import faults_text
@@ -32,6 +45,10 @@ OUTCOMES = {
     UNSERVED: ("unserved requests", "left {} of the requests unserved"),
     "needless_elections": ("a needless election", "deposed a leader that was still alive"),
     "falsely_refused": ("a false refusal", "refused requests after a false suspicion"),
+    NOT_HELD: ("a load that does not hold for long", "did not hold in a longer trial"),
+    OUTSIDE: ("a value that was not searched", "was not among the searched values"),
+    IN_DOUBT: ("a constraint in doubt", "left a constraint in doubt"),
+    TOO_FEW: ("too few results", "had too few trials that measured every objective"),
     **{risk: (f"a risk of {axis_title(harm)}", f"allows {axis_title(harm)}") for harm, risk in RISKS.items()},
 }
 """Each bad outcome as a noun, and as what a cell did. Those of a harm follow from its name."""
@@ -154,7 +171,7 @@ def difference_text(found: Difference, metric: Measure, own: Group, theirs: Grou
 def setting_of(group: Group, decision: Decision) -> str:
     """The name of a cell without its conditions."""
     own = {name: value for name, value in group.point.items() if name not in decision.conditions}
-    return point_text(own) or group.protocol
+    return group.called or point_text(own) or group.protocol
 
 
 def fault_of(group: Group) -> str:
@@ -216,6 +233,12 @@ def what_it_did(group: Group, names: Sequence[str], summary: Summary) -> str:
             return f"missed {name}" + f" with {listed(shares)}" * bool(shares)
         if name in bounds and findings[name].doubt:
             return f"may miss {name} ({value_of(group, bounds[name])})"
+        bound = next((each for each in goal.bounds if each.text == name), None)
+        if bound and bound.tolerated is not None and bound.unit == SHARE:  # a rate over all trials, or a formula
+            return f"missed {name}"
+        counted = bound and bound.tolerated not in (None, MEDIAN) and bound.missed_in(*goal.judged_by(bound, group))
+        if counted and counted.trials:
+            return f"missed {name} (in {counted.hits} of {plural(counted.trials, 'trial')})"
         if name in bounds:
             found = group.estimate(bounds[name])
             unfit = found is not None and math.isinf(found.worst) and math.isfinite(found.value)
@@ -226,4 +249,4 @@ def what_it_did(group: Group, names: Sequence[str], summary: Summary) -> str:
             return f"missed {name} ({value_of(group, bounds[name])}{why * unfit})"
         return outcome_text(name, group)
 
-    return listed([told(name) for name in names[:2]])
+    return listed([*dict.fromkeys(map(told, names[:2]))])

@@ -33,16 +33,23 @@ SENTENCES = 3
 NO_TREND = "No two cells that can be compared differ in only one axis. See the table."
 
 
-def recommendation(summary: Summary, *, briefly: bool = False) -> str:
-    """The answer of a sweep, in one line per paragraph. ``briefly``: a script's sentence has compared the settings."""
+def recommendation(summary: Summary, *, briefly: bool = False, stated: Stated | None = None) -> str:
+    """The answer of a sweep, in one line per paragraph.
+
+    ``briefly``: a script's sentence has compared the settings. ``stated`` has the numbers that it need not give.
+    """
     cells, summary = summary.leading, summary.answering
-    said = [*_answer(summary, briefly), *unresolved.sentences(summary), *reservations(cells, summary.command)]
+    said = [
+        *_answer(summary, briefly, stated or Stated()),
+        *unresolved.sentences(summary),
+        *reservations(cells, summary.command),
+    ]
     last = "" if summary.choice_first else undecided_line(summary)
     return "\n".join(filter(None, [" ".join(said).replace(" \n", "\n"), last]))
 
 
-def _answer(summary: Summary, briefly: bool) -> list[str]:
-    groups, stated = summary.leading, Stated()
+def _answer(summary: Summary, briefly: bool, stated: Stated) -> list[str]:
+    groups = summary.leading
     if not groups:
         return ["No trial was complete."]
     if len(groups) == 1 and summary.form is None and len(summary.decisions) < 2:

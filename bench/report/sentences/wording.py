@@ -18,9 +18,9 @@ TIMES = 1.5
 """From this ratio on, a difference is given as a factor."""
 
 
-def decided(setting: str, reason: str, *, current: bool = False) -> str:
+def decided(setting: str, reason: str, verb: str = "Choose") -> str:
     """``Choose nodes 3: it has the lowest p99.``"""
-    return f"{'Keep' if current else 'Choose'} {setting}: {reason}."
+    return f"{verb} {setting}: {reason}."
 
 
 def equal(settings: str, close: Sequence[str], unresolved: Sequence[str], *, matters: bool, where: str = "") -> str:
@@ -43,11 +43,6 @@ def undecided(settings: str, count: int, doubt: str) -> str:
     return f"Undecided {'between' if count == 2 else 'among'} {settings}: {doubt}."
 
 
-def difference(found: Difference, noun: str, own: str, theirs: str, *, length: bool = False) -> str:
-    """``1.8 times the throughput (165/s against 90/s)``."""
-    return f"{size_of(found, noun, length=length)} ({own} against {theirs})"
-
-
 def size_of(found: Difference, noun: str, *, length: bool = False) -> str:
     """``1.8 times the throughput``. A ``length`` is longer or shorter, not higher or lower."""
     word = (("lower", "higher"), ("shorter", "longer"))[length][found.higher]
@@ -61,7 +56,7 @@ def size_of(found: Difference, noun: str, *, length: bool = False) -> str:
 
 
 def compared(leader: str, rival: str, differences: Sequence[str]) -> list[str]:
-    """The sentence with each clear :func:`difference`, if there is any."""
+    """The sentence with each clear difference, if there is any."""
     return [f"Compared with {quoted(rival)}, {quoted(leader)} has {listed(differences)}."] if differences else []
 
 

@@ -12,7 +12,6 @@ from threadpoolctl import ThreadpoolController
 
 from ...report.sentences.phrases import outcome_noun
 from ...summary.outcomes import FATAL, RISKS, VOID
-from ..choice import aims_of
 from ..declarations import Point
 from ..log import Measurement
 from ..study import Study
@@ -67,7 +66,7 @@ class Model:
     Attributes:
         costs: one for each objective.
         risks: of the rules that may rule out a setting.
-        aims: see :func:`bench.tune.choice.aims_of`.
+        aims: see :attr:`bench.tune.Study.aims`.
         rejected: the finalists that the judge has ruled out in the end.
         unsustained: the settings whose rate did not hold in a longer trial.
     """
@@ -79,7 +78,7 @@ class Model:
         self._dimensions = self.space.coordinates(self.space.pool([])[:1]).shape[1]
         self.costs = [Cost(each, self._dimensions) for each in study.objectives]
         self.risks: dict[Rule, Risk] = {}
-        self.aims = aims_of(study)
+        self.aims = study.aims
         self.rejected: list[Point] = []
         self.unsustained: list[Point] = []
         self._surfaces: dict[Rule, Surface] = {}

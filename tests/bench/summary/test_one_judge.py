@@ -55,5 +55,4 @@ def test_a_ranking_says_that_its_best_cell_is_ruled_out() -> None:
 
 def test_a_study_calls_a_latency_lower_as_a_sweep_does() -> None:
     contest = as_study(by_nodes(cell(p99=0.2), cell(p99=0.1), want="p99"))
-    found = contest.finalists()
-    assert "a 50% lower p99" in " ".join(advice.beside_its_rival(contest, found, found[1]))
+    assert "a 50% lower p99" in " ".join(advice.choice(contest))

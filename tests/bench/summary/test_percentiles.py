@@ -76,7 +76,7 @@ def test_five_writes_per_trial_neither_certify_nor_refute_a_p99() -> None:
 def test_a_study_does_not_promise_that_one_more_seed_settles_a_percentile_of_too_few() -> None:
     def said(writes: int) -> str:
         contest = as_study(by_nodes([trial([1] * 200, [10] * writes)] * 3, want="write_p99 <= 45ms"))
-        return " ".join(advice.answer(contest, contest.finalists())[0])
+        return " ".join(advice.rests_on(contest, contest.finalists()))
 
     assert "can settle it" in said(100) and "can settle it" not in said(5)
 

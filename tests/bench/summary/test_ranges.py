@@ -22,7 +22,7 @@ from bench.summary.metrics import Reading
 from bench.summary.unresolved import open_bound
 from bench.sweep import Threshold
 from bench.trial import ClientOutage, Latency, Result, Trial
-from bench.tune import feasibility
+from bench.tune import advice
 from bench.workload.spec import Workload
 
 from .made import by_nodes, cell, swept, told, unmet
@@ -54,7 +54,7 @@ def test_a_rival_is_not_chosen_because_an_outage_went_undetected() -> None:
     for judged in (summary.decisions[0].stored(), as_study(result).judgement):
         assert (judged.form, judged.futile, judged.ruled_out) == ("undecided", True, ())
         assert [point for point, _ in judged.unresolved] == [{"nodes": 1}]
-    assert "cannot tell whether nodes 1 meets" in feasibility.left_open(as_study(result))[0]
+    assert "cannot tell whether nodes 1 meets" in advice.choice(as_study(result))[0]
 
 
 @pytest.mark.parametrize("worse", [{"p99": 0.5}, {"verdict": "invalid"}, {"overloaded": True}, {"unserved": 0.005}])

@@ -101,9 +101,11 @@ def trials(**changes: Any) -> Study:
     return Study(**(fields | changes))
 
 
-def answer(rows: list[Again], of: Study) -> tuple[tuple[str, ...], Finalist | None, bool]:
+def answer(rows: list[Again], of: Study) -> tuple[tuple[str, ...], Finalist | None]:
     contest = Contest(rows, of)
-    return advice.answer(contest, contest.finalists())
+    found = contest.finalists()
+    lines = (*advice.choice(contest), *advice.rests_on(contest, found))
+    return lines, None if contest.winner is None else found[contest.winner]
 
 
 if __name__ == "__main__":

@@ -135,15 +135,15 @@ def test_a_knee_is_decided_against_other_compromises_but_not_against_its_copy() 
     rng = np.random.default_rng(1)
     front = ((1.0, 5.0), (2.0, 2.0), (5.0, 1.0))
     clear = contest_of(rng, *front, trials=10, spread=0.05)
-    assert (clear.standing.form, clear.winner) == ("decided", 1)
-    assert contest_of(rng, *front, (2.0, 2.0), trials=40, spread=0.01).standing.form == "equal"
-    forms = Counter(contest_of(rng, *front, (2.0, 2.0), trials=10, spread=0.2).standing.form for _ in range(40))
+    assert (clear.decision.form, clear.winner) == ("decided", 1)
+    assert contest_of(rng, *front, (2.0, 2.0), trials=40, spread=0.01).decision.form == "equal"
+    forms = Counter(contest_of(rng, *front, (2.0, 2.0), trials=10, spread=0.2).decision.form for _ in range(40))
     assert forms["decided"] <= 2
 
 
 def test_a_finalist_that_is_equal_in_one_objective_and_worse_in_the_other_is_no_knee() -> None:
     found = contest_of(np.random.default_rng(1), (1.0, 3.0), (1.02, 1.0), trials=20, spread=0.005)
-    assert (found.standing.form, found.winner) == ("decided", 1)
+    assert (found.decision.form, found.winner) == ("decided", 1)
 
 
 def test_a_race_repeats_a_trial_that_the_machine_held_up_at_most_twice(tmp_path: Path) -> None:

@@ -10,7 +10,7 @@ import pytest
 
 from bench.summary.judging import Outcome
 from bench.tune import Choice, Constraint, Objective, Real, Searched, Study, TuneOptions, Whole, ends, promised, tune
-from bench.tune.confirming import Again, Contest, apart, kept
+from bench.tune.confirming import Again, Contest, kept
 from bench.tune.fit.space import Space
 from bench.tune.log import Measurement
 from bench.tune.options import resolve
@@ -146,8 +146,10 @@ def test_few_seeds_make_the_confirmation_short_too() -> None:
 
 
 def test_six_trials_that_lie_far_apart_show_a_difference() -> None:
-    def row(values: list[float]) -> Again:
-        return Again("", None, {}, tuple(Measurement(key="", point={}, seed=1, figures={"cost": v}) for v in values))
+    def row(x: int, values: list[float]) -> Again:
+        found = (Measurement(key="", point={}, seed=seed, figures={"cost": each}) for seed, each in enumerate(values))
+        return Again(f"#{x}", None, {"x": x}, tuple(found))
 
-    short, long = row([0.21, 0.39, 0.42, 0.603, 0.25, 0.58]), row([1.21, 1.3, 1.34, 1.9, 1.25, 3.4])
-    assert apart(short, long, study().objectives[0], 4)
+    rows = [row(1, [0.21, 0.39, 0.42, 0.603, 0.25, 0.58]), row(2, [1.21, 1.3, 1.34, 1.9, 1.25, 3.4])]
+    (found,) = Contest(rows, study(constraints=[])).judgement.differences
+    assert (found.metric, found.ratio) == ("cost", pytest.approx(0.405 / 1.32))

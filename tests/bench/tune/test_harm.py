@@ -42,7 +42,7 @@ def test_a_harmful_setting_is_set_aside(tmp_path: Path, monkeypatch: pytest.Monk
     # Harm in a few trials moves the lead, but only harm in many decides.
     assert found.answer[0].startswith("Choose speed 0.2" if fresh_too else "Undecided between speed 0.2 and speed 0.7")
     assert found.ranked[0].settings == "speed 0.2"
-    assert found.answer[1].startswith("Speed 0.7 does better on outage") and "but had lost writes" in found.answer[1]
+    assert found.ranked[1].aside == ("lost_writes",) and "had lost writes" in found.answer[0]
 
 
 def test_a_bound_on_a_harm_replaces_the_bad_outcome(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -53,24 +53,25 @@ def test_a_bound_on_a_harm_replaces_the_bad_outcome(tmp_path: Path, monkeypatch:
 def test_the_first_line_of_the_answer_has_the_harm(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     found = tuned(tmp_path, monkeypatch, constraints=OWN_BOUND)
     assert found.answer[0].startswith("Choose speed 0.7")
-    assert found.answer[0].endswith("This setting did harm in 5 of 5 trials: 10 of 50 updates lost.")
+    assert "did harm in 5 of 5 trials: 10 of 50 updates lost." in found.answer[0]
     first = comparison(StudyResult.load(tmp_path)).rows[0]
     assert first.recommended and "in 5 of 5 trials: 10 of 50 updates lost" in [each.text for each in first.metrics]
     assert index.entry(tmp_path).caveat == "harm"
 
 
 def test_harm_that_only_the_search_saw_is_reported(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    assert "This setting did harm" in tuned(tmp_path, monkeypatch, fresh_too=False, constraints=OWN_BOUND).answer[0]
+    assert "setting did harm" in tuned(tmp_path, monkeypatch, fresh_too=False, constraints=OWN_BOUND).answer[0]
 
 
 @pytest.mark.parametrize("metric", ["lost_writes", "harmful"])
 def test_a_harm_is_a_constraint(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, metric: str) -> None:
     first = tuned(tmp_path, monkeypatch, constraints=[Constraint("harm", metric, at_most=0)]).answer[0]
-    assert first.startswith("Choose speed 0.2") and "harm" not in first
+    assert first.startswith("Choose speed 0.2") and "did harm" not in first
 
 
 def test_candidates_that_are_alike_but_for_their_harm_will_not_all_do(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     found = tuned(tmp_path, monkeypatch, objectives=[Objective("p99", "p99_s")], constraints=OWN_BOUND)
-    assert found.undecided and "Compare their harm before you choose" in found.answer[0]
+    assert found.form == "equal" and found.ranked[0].settings == "speed 0.2"
+    assert "lost writes (0% against 20%)" in found.answer[0] and "does not matter" not in found.answer[0]

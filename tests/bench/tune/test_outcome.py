@@ -15,6 +15,8 @@ from matplotlib.text import Text
 from matplotlib.transforms import Bbox, Transform
 
 from bench.errors import UsageError
+from bench.stats.decision import ANSWER, Standard
+from bench.summary import Decision
 from bench.trial import Trial
 from bench.tune import Choice, Constraint, Default, Objective, Real, Study, StudyResult, TuneOptions, advice, tune
 from bench.tune.advice import spanned, text_of
@@ -67,7 +69,7 @@ def test_the_recommendation_lies_on_the_front_and_names_what_to_set(result: Stud
 def test_defaults_are_compared_and_a_broken_one_is_no_choice(result: StudyResult) -> None:
     assert {each.default for each in result.comparisons} >= {"bold"}
     bold = next(each for each in result.comparisons if each.default == "bold")
-    assert "a breakage in " in bold.text and "so it is ruled out" in bold.text
+    assert "missed the constraint 'a breakage' (in 19 of 20 trials)" in bold.text
     assert of(result, "bold").constraints["a breakage"].word == "broken"
     shy = next(each for each in result.comparisons if each.default == "shy")
     assert shy.told_apart["cost"] and shy.ratios["cost"] is not None and shy.ratios["cost"] > 1
@@ -100,8 +102,8 @@ def test_where_nothing_keeps_the_constraints_it_says_so(tmp_path: Path) -> None:
     study = studies.study(constraints=[Constraint("too dear", "cost", at_most=0.5)], candidates=12)
     found = done(study, tmp_path)
     assert found.recommended is None and exit_code(found) == 4
-    assert found.answer[0] == "No candidate meets the constraints."
-    assert "too dear in 20 of 20 trials" in "\n".join(found.answer)
+    assert found.answer[0].startswith("No finalist meets your goal")
+    assert "'too dear' (in 20 of 20 trials)" in "\n".join(found.answer)
 
 
 def test_few_combinations_with_one_objective(tmp_path: Path) -> None:
@@ -283,27 +285,27 @@ def test_the_best_of_several_is_compared_as_one_of_several(monkeypatch: pytest.M
     rng = np.random.default_rng(1)
     study = _study_of_outages()
     rows = [_measured_again(rng, name) for name in ("default", *(f"#{number}" for number in range(8)))]
-    found, best = Contest(rows, study).finalists(), studies.answer(rows, study)[1]
-    assert best is not None and not best.default
-    corrected: list[int] = []
-    monkeypatch.setattr(advice, "apart", lambda a, b, objective, comparisons: corrected.append(comparisons))
-    advice.compare(rows, found, best, study)
-    assert corrected == [9]
+    contest = Contest(rows, study)
+    assert contest.winner is not None and not rows[contest.winner].default
+    corrected: list[Standard] = []
+    monkeypatch.setattr(Decision, "differences_from", lambda self, rival: corrected.append(self.standard) or {})
+    advice.compare(contest, contest.finalists())
+    assert corrected == [ANSWER.among(9)]
 
 
 def test_void_trials_of_the_recommended_are_told() -> None:
     rng = np.random.default_rng(1)
     study = _study_of_outages()
-    lines, best, _ = studies.answer([_measured_again(rng, "#1", void=15)], study)
+    lines, best = studies.answer([_measured_again(rng, "#1", void=15)], study)
     assert best is not None and any("15 of its 40 fresh trials were void" in line for line in lines)
-    lines, _, _ = studies.answer([_measured_again(rng, "#1")], study)
+    lines, _ = studies.answer([_measured_again(rng, "#1")], study)
     assert not any("void" in line for line in lines)
 
 
 def test_readers_see_labels_and_settings_instead_of_stored_names(result: StudyResult) -> None:
     study = replace(_study_of_outages(), objectives=[Objective("outage", "outage", label="time without writes")])
-    lines, _, _ = studies.answer([_measured_again(np.random.default_rng(1), "#1")], study)
-    assert lines[0].startswith("Choose x 0.5: time without writes is ")
+    lines, _ = studies.answer([_measured_again(np.random.default_rng(1), "#1")], study)
+    assert lines[0].startswith("Choose x 0.5: it has the lowest time without writes ")
     top = opening(msgspec.structs.replace(result, computed=True))
     assert "#" not in top.text()
     assert top.table is not None and top.table.sources()[0] == "computed"

@@ -90,7 +90,7 @@ def test_five_clean_trials_do_not_settle_a_strict_bound() -> None:
     point = {"speed": 0.5}
     found = (Measurement(key="", point=point, seed=1, figures={"outage": 1, "haste": 0}),) * 5
     study = resolve(studies.trials(constraints=[Constraint("haste", "", at_most=0)]), ACTORS)
-    lines, _, _ = studies.answer([Again("#1", None, point, found)], study)
+    lines, _ = studies.answer([Again("#1", None, point, found)], study)
     assert lines[-1].startswith(advice.UNSETTLED) and "up to 43% of runs" in lines[-1]
 
 

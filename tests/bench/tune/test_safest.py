@@ -56,7 +56,7 @@ def test_a_safer_candidate_is_measured_again_although_the_search_prefers_another
     by_margin = {each.point["margin"]: each for each in found.finalists}
     assert by_margin[0].feasible and by_margin[0].passed_over and not by_margin[0].front
     assert found.recommended == by_margin[1].name
-    assert "leave a constraint in doubt: margin 0" in "\n".join(found.answer)
+    assert "With margin 0 the cost is lower (1.03), but it left a constraint in doubt" in "\n".join(found.answer)
     # It is the cheapest row of the table, so the table must say why it is not chosen.
     table = opening(found).table
     assert table is not None and table.columns[-1] == "why it is ruled out"

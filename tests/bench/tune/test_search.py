@@ -11,8 +11,8 @@ from typing import Any
 import pytest
 
 from bench.errors import UsageError
+from bench.stats.compromise import pareto
 from bench.tune import Constraint, Objective, Real, Study
-from bench.tune.choice import pareto
 from bench.tune.log import Log, Measurement
 from bench.tune.measuring import Measuring, Wanted
 from bench.tune.search import Candidate, Search, beaten, finalists, hopeless, run, signed, value

@@ -69,7 +69,7 @@ def test_a_command_a_script_and_a_study_agree_on_the_same_trials(
         for group in summary.groups:
             found, same = group.estimate(measure("p50_s")), of_study[group.point["read_level"]]
             assert found is not None and (found.value, found.low, found.high) == (same.value, same.low, same.high)
-    assert "Read level 1 had stale reads" in text(run)
+    assert "but it had stale reads" in text(run)
     scores = opening(run.result, run.folder).scores
     assert scores is not None and "harm: stale reads" in [column.name for column in scores.columns]
 
@@ -98,13 +98,13 @@ def test_a_closed_loop_meets_no_bound_on_latency_that_its_outage_exceeds(tmp_pat
     load = {"clients": 2, "latency": "5ms", "duration": 1.5, "fault": CRASH}
     run = studied(tmp_path, "raft", {"nodes": [3, 5]}, "p50 <= 100ms", **load)
     assert run.best is None and run.frame()["p50_s"].max() < 0.1
-    assert "closed loop sends nothing" in text(run) and "its latency omits an outage" in text(run)
+    assert "closed loop sends nothing" in text(run) and "which omits a longer outage" in text(run)
 
 
 def test_a_metric_that_no_trial_measured_meets_no_weaker_bound(tmp_path: Path) -> None:
     run = studied(tmp_path, "abd", {"nodes": [3, 5]}, "linearizabel.took <= 1, then p99", rate=100, duration=0.4)
     said = " ".join(run.result.answer)
-    assert run.best is None and "which no trial measured" in said and "weaker" not in said
+    assert run.best is None and "(not measured)" in said and "weaker" not in said
 
 
 def test_void_trials_are_named_with_their_reason(tmp_path: Path) -> None:

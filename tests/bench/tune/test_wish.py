@@ -149,7 +149,7 @@ def test_a_wish_that_nothing_meets_is_said_to_be_so(tmp_path: Path) -> None:
     always = study_of(parameters={"x": replace(studies.study().parameters["x"], high=0.05)})  # type: ignore[type-var]
     found = answered(always, tmp_path, "breakages <= 1/year, then delay")
     assert found.recommended is None
-    assert "is met by no setting that was tried" in "\n".join(found.answer)
+    assert "No finalist meets your goal" in "\n".join(found.answer)
     assert "the same recommendation" not in "\n".join(found.answer), "there is none"
 
 
