@@ -65,7 +65,7 @@ class Spec(Generic[How]):
     @property
     def default_runtime(self) -> Literal["sim", "ray"]:
         """Where a sweep or a study runs unless that is given: live, but only the simulator can make a CPU faster."""
-        axes = [*self.axes.items(), *self.across.items()]
+        axes = [each for each in (*self.axes.items(), *self.across.items()) if not fills(each[0], self._placeholders)]
         given = [(name, each) for name, axis in axes if name.endswith("cpu") for each in axis.choices_or_ends()]
         given += [each for variant in self.variants for each in variant.settings.items()]
         speeds = [self.options.cpu, *(dict(each.values).get("cpu") for each in self.options.machine)]
