@@ -36,6 +36,7 @@ class PaxosConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fiel
         max_sessions: maximum number of client sessions whose last result is kept, to recognise retries. A write that
             may belong to an evicted session is refused, and its outcome is unknown.
         page_slots: maximum number of chosen slots that one message brings to a server that is behind. At least 1.
+        election_timeout_s_by_server: each server's value, if they differ. The harness fills this in.
     """
 
     mode: Literal["multi", "basic"] = "multi"

@@ -46,6 +46,7 @@ class RaftConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
             the leader's index. Older ones are dropped, and their clients retry. At least 2.
         catch_up_timeouts: how many maximum election timeouts a new server has to catch up before the membership change
             is given up (section 4.2.1). At least 1.
+        election_timeout_s_by_server: each server's value, if they differ. The harness fills this in.
     """
 
     election_timeout_s: tuple[float, float] = (0.15, 0.3)

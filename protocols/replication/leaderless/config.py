@@ -78,6 +78,7 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
             as many live replicas as needed, whatever read_from says, and refuse a request if too few are alive. 0
             turns the detector off. Heartbeats are not gossiped, so Cassandra's last node takes seconds longer.
         heartbeat_s: seconds between the heartbeats of the failure detector; used only with phi_threshold.
+        vnodes_by_server, phi_threshold_by_server: each server's value, if they differ. The harness fills this in.
     """
 
     replicas: int = REPLICAS
@@ -214,6 +215,7 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
             time, and the write is sent once that has surely passed.
         max_offset_s: with ``clock=hlc``, seconds by which a timestamp that a client reads may be ahead of its wall
             clock and still advance its hybrid clock.
+        vnodes_by_server: each server's value, if they differ. The harness fills this in.
     """
 
     replicas: int = REPLICAS

@@ -53,6 +53,7 @@ class ServerConfig(Parameters, frozen=True, kw_only=True, forbid_unknown_fields=
         work_s: service time in seconds. A replica waits this long for each read or write, one at a time and without
             using the CPU, and queues up to max_operations more. A slower machine takes longer. 0 serves them at
             once.
+        vnodes_by_server, election_timeout_s_by_server: each server's value, if they differ. The harness fills this in.
     """
 
     replicas: int = REPLICAS
