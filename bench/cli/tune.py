@@ -56,8 +56,8 @@ With --bin, your own program is tuned, by arg.NAME and env.NAME as in bench swee
 
 The sampler fit fits curves to all trials so far, and proposes the next candidate from them. --candidates is the number
 of proposals, which may repeat a setting, and --seeds the number of trials of each. A live search makes 12 proposals and
-10 more per parameter, with one trial each, and up to twice as many if noise calls for a wide margin. Its best setting
-then gets ten fresh trials, or up to forty to prove a bound on a median.
+10 more per parameter, with one trial each, and up to twice as many if an event needs a wide margin. Its best setting
+then gets ten fresh trials, or up to seventy to prove a bound on a median.
 
 With the other samplers, a live candidate gets two trials, or up to four if they differ by over 10% or disagree about a
 constraint. The search bisects between the best candidate and the nearest better one that is ruled out, and finalists

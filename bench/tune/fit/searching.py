@@ -24,10 +24,11 @@ from ..study import Study
 from ..unresolved import best_in_doubt
 from ..width import Generations
 from .model import HOPELESS, Model
+from .risks import Event
 
 WORTH = 0.1
 """A search or a confirmation gets more trials only if this share of the first objective is at stake."""
-PATIENCE = 4
+PATIENCE = 7
 """A finalist gets up to so many times its fresh trials to prove a bound."""
 
 
@@ -68,7 +69,9 @@ def _total(model: Model, done: int) -> int:
     asked, most = model.study.candidates, model.study.most_candidates
     if not asked <= done < most or all(each.broke(model.risks) for each in model.observations):
         return asked
-    return most if model.margin() > WORTH else asked
+    # Only fresh trials prove a bound on a median, so no further proposal would narrow the margin of such a bound.
+    has_event = any(isinstance(each, Event) for each in model.risks.values())
+    return most if has_event and model.margin() > WORTH else asked
 
 
 def _first(model: Model) -> list[Point]:

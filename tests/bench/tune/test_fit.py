@@ -202,3 +202,9 @@ def test_a_finalist_gets_seeds_until_they_prove_its_median() -> None:
     _, found, _ = run(of)
     kept = Contest(found.finalists, of).constraints[0]["too much"]
     assert (kept.broken, kept.trials, kept.word) == (5, 20, "holds")
+
+
+def test_a_bound_on_a_median_does_not_prolong_the_search() -> None:
+    """Only fresh trials prove it, so further proposals would not move the finalist."""
+    of = problems.study("vnodes", 1)
+    assert len(run(of)[1].search.candidates) == of.candidates
