@@ -49,9 +49,10 @@ def test_a_term_that_is_announced_again_is_no_election() -> None:
 
 
 def test_what_was_not_measured_is_absent() -> None:
-    assert simulate("abd", duration=1).metrics == {}
+    costs = {"busiest_cpu_per_operation_s", "total_cpu_per_operation_s", "busiest_cpu_share", "load.bytes"}
+    assert simulate("abd", duration=1).metrics.keys() == costs
     closed = simulate("abd", "crash n1 at 100ms", duration=0.3, rate=None, clients=8, latency="10ms")
-    assert closed.metrics == {"outage_until_fault_end": 0}
+    assert {name: closed.metrics[name] for name in closed.metrics.keys() - costs} == {"outage_until_fault_end": 0}
 
 
 def test_a_request_that_waits_for_the_restart_was_not_served_while_down() -> None:

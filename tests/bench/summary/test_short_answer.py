@@ -91,7 +91,7 @@ def test_the_terminal_states_only_the_conditions_that_were_not_typed() -> None:
 
 
 def test_a_metric_that_the_runtime_lacks_has_a_reason_and_no_column() -> None:
-    top = opening(by_nodes(cell(0.1), cell(0.5), shown=("busiest_cpu_share",)), "", None)
+    top = opening(by_nodes(cell(0.1), cell(0.5), shown=("held_up_s",)), "", None)
     assert [each.name for each in top.sections[0].table.columns] == ["nodes", "outage"]
     assert any("--runtime ray" in each for each in top.doubts or ())
 

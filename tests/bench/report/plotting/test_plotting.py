@@ -195,7 +195,7 @@ def test_a_burst_after_recovery_stays_in_the_plot_without_flattening_it() -> Non
     ("asked", "said"),
     [
         (Request(kind="heet"), "did you mean 'heat'"),
-        (Request(x="node"), "did you mean 'nodes'"),
+        (Request(x="nodess"), "did you mean 'nodes'"),
         (Request(y=["p98"]), "unknown metric 'p98'"),
         (Request(y=["detection_s"]), "no complete trial measured detection_s"),
         (Request(y=["outage"], by=["operation"]), "describes a whole trial"),
