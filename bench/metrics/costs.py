@@ -8,7 +8,8 @@ from itertools import pairwise
 from typing import Any
 
 from ..network.placement import regions_of
-from ..trial import LinkCost, Result
+from ..trial import LinkCost, Result, Trial
+from ..trial.programs import server_names
 from ..units import seconds
 
 NODE_METRICS = ("cpu_s", "core_share", "messages", "bytes", "syncs")
@@ -30,7 +31,7 @@ def main_leader(result: Result) -> str:
 
 def node_rows(result: Result) -> list[dict[str, Any]]:
     """:data:`NODE_NAMES` and :data:`NODE_METRICS` of each server. What was not measured is None."""
-    regions = {f"n{at}": name for at, name in enumerate(regions_of(result.spec.network, result.nodes), 1)}
+    regions = dict(zip(server_names(result.spec), regions_of(result.spec.network, result.nodes), strict=False))
     regions |= {link.source: link.source_region for link in result.links}  # real servers may share a host
     rows, leader = [], main_leader(result)
     for node in sorted(result.costs, key=lambda name: (len(name), name)):
@@ -47,7 +48,7 @@ def link_rows(result: Result) -> list[dict[str, Any]]:
     return [{name: getattr(link, name) for name in (*LINK_NAMES, *LINK_METRICS)} for link in result.links]
 
 
-def traffic(links: Sequence[LinkCost], length: int, *, complete: bool) -> dict[str, float]:
+def traffic(trial: Trial, links: Sequence[LinkCost], length: int, *, complete: bool) -> dict[str, float]:
     """The bytes between servers and between regions in a load of ``length`` ns, as far as they were measured.
 
     Unless ``links`` is ``complete``, a kind of link of which it has none was not observed.
@@ -55,14 +56,11 @@ def traffic(links: Sequence[LinkCost], length: int, *, complete: bool) -> dict[s
     if not links or any(link.bytes is None for link in links):
         return {}
     found: dict[str, float] = {}
-    servers = [link.bytes or 0 for link in links if _is_server(link.source) and _is_server(link.target)]
+    ends = {*server_names(trial), "servers"}
+    servers = [link.bytes or 0 for link in links if link.source in ends and link.target in ends]
     if servers or complete:
         found[BETWEEN_SERVERS] = sum(servers)
     if any(link.source_region for link in links):
         found[BETWEEN_REGIONS] = sum(link.bytes or 0 for link in links if link.source_region != link.target_region)
         found[BETWEEN_REGIONS_PER_S] = found[BETWEEN_REGIONS] / seconds(length)
     return found
-
-
-def _is_server(end: str) -> bool:
-    return end == "servers" or (end.startswith("n") and end[1:].isdecimal())

@@ -63,7 +63,7 @@ def measure(trial: Trial, record: RunRecord, family: Family, requests: Requests)
         found |= commit_metrics(record.emitted, crashes, start, end, record.run_end)
     found |= catch_up(trial, record, end)
     found |= cpu_times(record.costs)
-    found |= traffic(record.links, record.load_end, complete=not record.server_links)
+    found |= traffic(trial, record.links, record.load_end, complete=not record.server_links)
     return {name: float(value) for name, value in found.items()}
 
 

@@ -10,6 +10,7 @@ from protocols.family import RESOURCE
 from ..network.bandwidth import Limits
 from ..network.placement import regions_of
 from .harness import LinkCost
+from .programs import server_names
 from .spec import Trial
 
 HEADER_BYTES = 200
@@ -25,22 +26,35 @@ class End(NamedTuple):
     region: str
 
 
-def regions_by_node(trial: Trial, services: Sequence[str] = ()) -> dict[str, str]:
-    """The region of each server, client and service, or an empty name if the network places none."""
-    servers = (f"n{number + 1}" for number in range(trial.nodes))
-    names = [*servers, *(f"c{number + 1}" for number in range(trial.workload.clients)), *services]
-    found = dict(zip(names, regions_of(trial.network, len(names)) or [""] * len(names), strict=True))
+class Names(NamedTuple):
+    """The nodes of a trial. Services are those that are neither servers nor clients."""
+
+    servers: Sequence[str]
+    clients: Sequence[str]
+    services: Sequence[str] = ()
+
+    @classmethod
+    def of(cls, trial: Trial, services: Sequence[str] = ()) -> Names:
+        """The servers and clients of a trial, with these services."""
+        return cls(server_names(trial), [f"c{number + 1}" for number in range(trial.workload.clients)], services)
+
+
+def regions_by_node(trial: Trial, names: Names) -> dict[str, str]:
+    """The region of each node, or an empty name if the network places none."""
+    nodes = [*names.servers, *names.clients, *names.services]
+    found = dict(zip(nodes, regions_of(trial.network, len(nodes)) or [""] * len(nodes), strict=True))
     if RESOURCE in found:
-        found[RESOURCE] = found.get("c1", "")
+        found[RESOURCE] = found[names.clients[0]]
     return found
 
 
-def limits_of(trial: Trial, services: Sequence[str] = ()) -> Limits:
-    """The bandwidths of a trial. ``services`` names its nodes that are neither servers nor clients."""
-    machines = trial.server_machines() if trial.bandwidth or trial.machines else {}
-    cards = {name: machine.bandwidth for name, machine in machines.items() if machine.bandwidth}
+def limits_of(trial: Trial, names: Names | None = None) -> Limits:
+    """The bandwidths of a trial."""
+    names = names or Names.of(trial)
+    machines = trial.server_machines().values() if trial.bandwidth or trial.machines else ()
+    cards = {name: each.bandwidth for name, each in zip(names.servers, machines, strict=False) if each.bandwidth}
     between = {} if trial.network.regions is None else trial.network.regions.bandwidths()
-    regions = regions_by_node(trial, services) if between else {}
+    regions = regions_by_node(trial, names) if between else {}
     used = set(regions.values())
     between = {pair: rate for pair, rate in between.items() if used.issuperset(pair)}
     return Limits(cards, between, trial.network.bandwidth, regions)
@@ -52,15 +66,12 @@ def sending_s(trial: Trial) -> float:
     return trial.nodes * (trial.workload.mean_bytes + HEADER_BYTES) / narrowest if narrowest else 0.0
 
 
-def ends_of(trial: Trial, services: Sequence[str] = ()) -> dict[str, End]:
+def ends_of(trial: Trial, names: Names) -> dict[str, End]:
     """The end as which each node counts."""
-    found = {}
-    for number, (node, region) in enumerate(regions_by_node(trial, services).items()):
-        if number < trial.nodes:
-            found[node] = End(node if trial.nodes <= MOST_APART else "servers", region)
-        else:
-            found[node] = End(node if node in services else "clients", region)
-    return found
+    together = dict.fromkeys(names.clients, "clients")
+    if len(names.servers) > MOST_APART:
+        together |= dict.fromkeys(names.servers, "servers")
+    return {node: End(together.get(node, node), region) for node, region in regions_by_node(trial, names).items()}
 
 
 def link_costs(

@@ -12,6 +12,7 @@ import msgspec
 
 from ...network.latency import Latency
 from ...trial import Trial
+from ...trial.links import Names
 from ...workload.generator import Part
 from ..maelstrom.metrics import Reported
 from .machine.sensors import MachineReport
@@ -135,6 +136,11 @@ class Plan(msgspec.Struct, frozen=True):
     command: tuple[str, ...] = ()
     hidden: dict[str, str] = {}
     predecessor: int = 0
+
+    @property
+    def by_role(self) -> Names:
+        """All nodes of the trial."""
+        return Names(self.servers, self.clients, self.services)
 
     @property
     def names(self) -> tuple[str, ...]:

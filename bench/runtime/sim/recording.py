@@ -83,7 +83,7 @@ def record_of(run: Simulation, load_end: int, dead: str, equal: Verdict | None, 
             for each in sorted(world.trace, key=lambda each: each.at)
         ],
         costs=node_costs(world, spent, before, busy, acknowledged(history, load_end), load_end),
-        links=links_of(world, busy, ends_of(run.trial, run.services)) if busy else (),
+        links=links_of(world, busy, ends_of(run.trial, run.names)) if busy else (),
         links_busy=dict(busy.links) if busy else {},
         links_busy_later=dict(world.pipes.busy() - run.links_at_load_end) if busy else {},
         link_delays=link_delays([world.tallies.samples()]),

@@ -29,7 +29,7 @@ from ...metrics.overload import overloaded
 from ...trial import Trial
 from ...trial.in_flight import in_flight
 from ...trial.leader_region import place_leader
-from ...trial.links import limits_of
+from ...trial.links import Names, limits_of
 from ...trial.params import own_configs
 from ...trial.record import QUIET, RunRecord
 from ...trial.repairs import repair_time
@@ -106,8 +106,8 @@ class Simulation:
         if family.resource is not None:
             self.world.add_resource(make(family.resource, server_config))
         self._equip_servers()
-        self.services = () if family.resource is None else (RESOURCE,)
-        self.world.limit(limits_of(trial, self.services))
+        self.names = Names.of(trial, () if family.resource is None else (RESOURCE,))
+        self.world.limit(limits_of(trial, self.names))
         self.world.expect(trial.workload.largest_bytes, trial.nodes)
         for machine in self.world.machines.values():
             machine.clock.offset, machine.clock.rate = next(clocks)

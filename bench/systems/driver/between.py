@@ -22,7 +22,7 @@ from ...network.spec import latency_between
 from ...runtime.ray.machine.alarm import Alarm
 from ...trial import Trial
 from ...trial.harness import DIRECT, PRIVATE_NETWORK, PROXY
-from ...trial.links import limits_of, regions_by_node
+from ...trial.links import Names, limits_of, regions_by_node
 from ..declared.description import Description
 from ..declared.layout import Layout
 from ..processes import namespaces
@@ -297,7 +297,7 @@ def latency_of(trial: Trial, layout: Layout, pair: Pair) -> Latency:
 
 def regions_among(trial: Trial, layout: Layout) -> dict[str, str]:
     """The region of each member and client. Hosts take the servers' regions, and their members are in theirs."""
-    regions = regions_by_node(trial)
+    regions = regions_by_node(trial, Names.of(trial))
     return regions | {name: regions[f"n{layout.hosts.index(layout.host_of(name)) + 1}"] for name in layout.seats}
 
 

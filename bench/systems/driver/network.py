@@ -14,7 +14,7 @@ from ...runtime.ray.machine.alarm import Alarm
 from ...runtime.ray.machine.hostclock import monotonic_ns
 from ...trial import LinkCost, Trial
 from ...trial.harness import RelayBias
-from ...trial.links import End, ends_of, limits_of, link_costs
+from ...trial.links import End, Names, ends_of, limits_of, link_costs
 from ..declared.layout import Layout
 from ..processes.machines import Machines
 from ..proxy.links import Pair
@@ -59,7 +59,7 @@ class TrialNetwork:
         self._bytes_before_load = Counter[Pair]()
         self._last_due = 0
         regions = regions_among(trial, layout)
-        self._ends = {node: End(end.name, regions[node]) for node, end in ends_of(trial).items()}
+        self._ends = {node: End(end.name, regions[node]) for node, end in ends_of(trial, Names.of(trial)).items()}
         self._limited = bool(limits_of(trial))
         self._sharing: asyncio.Task[None] | None = None
 

@@ -93,6 +93,10 @@ def test_a_server_has_its_own_card_or_that_of_all() -> None:
     assert limits_of(msgspec.structs.replace(trial, machines=own)).cards == {"n1": 1e6, "n2": 5.0}
 
 
+def test_the_servers_of_a_program_have_cards_under_their_own_names() -> None:
+    assert limits_of(make_trial(bin="sh", nodes=2, bandwidth=1e6)).cards == {"n0": 1e6, "n1": 1e6}
+
+
 def test_a_stored_trial_keeps_its_limit_per_link_and_says_so() -> None:
     stored = decode_trial('{"protocol": "raft", "network": {"bandwidth": 1000.0}}')
     assert limits_of(stored) == Limits(per_link=1000.0)

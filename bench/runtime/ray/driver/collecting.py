@@ -17,7 +17,7 @@ from ....history import spans
 from ....history.emitted import Emitted
 from ....network.delivered import link_delays
 from ....trial import LinkCost
-from ....trial.links import ends_of, link_costs
+from ....trial.links import Names, ends_of, link_costs
 from ....trial.record import Mark, RunRecord, acknowledged, spans_of
 from ..machine.hostclock import monotonic_ns
 from ..orders import HostReport, LoadReport, MarkNote, NodeReport
@@ -128,7 +128,7 @@ def _summed(parts: Iterable[Mapping[str, int]]) -> dict[str, int]:
 
 
 def _links(supervisor: Supervisor, nodes: Mapping[str, NodeReport]) -> tuple[LinkCost, ...]:
-    ends = ends_of(supervisor.trial, supervisor.services)
+    ends = ends_of(supervisor.trial, Names(supervisor.servers, supervisor.clients, supervisor.services))
     numbered = list(dict.fromkeys(ends.values()))
     sent = (
         (ends[name], numbered[end], messages, size)

@@ -30,11 +30,11 @@ class Departures:
     """
 
     def __init__(self, plan: Plan, nodes: Mapping[str, LocalNode]) -> None:
-        self.pipes = Pipes(limits_of(plan.trial, plan.services))
+        self.pipes = Pipes(limits_of(plan.trial, plan.by_role))
         self.limited = bool(self.pipes.limits)
         self._names = plan.names
         self._local = {node.number: node for node in nodes.values()}
-        ends = ends_of(plan.trial, plan.services)
+        ends = ends_of(plan.trial, plan.by_role)
         places = {end: LINKS + 2 * place for place, end in enumerate(dict.fromkeys(ends.values()))}
         self._places = {name: places[end] for name, end in ends.items()}  # of each target, in a sender's counters
         self._one_source = len(nodes) == 1 or (plan.generate and len({ends[name] for name in nodes}) == 1)

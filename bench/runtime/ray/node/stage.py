@@ -135,7 +135,7 @@ class Stage:
         kind, make = self._role(family, *build_configs(family, params, trial.nodes))
         own = own_configs(family, params, trial.nodes)
         numbers = {name: number for number, name in enumerate(plan.names)}
-        ends = len(set(ends_of(trial, plan.services).values()))
+        ends = len(set(ends_of(trial, plan.by_role).values()))
         for name in plan.nodes:
             node = self.nodes[name] = self._node_type()(
                 name,

@@ -104,7 +104,9 @@ class Rig:
         peers = Peers(1, (Address("h1", 1, "", 0, ("n1",)),))
         plan = Plan(trial, b"token", "g1", 1, CLIENTS, ("n1",), CLIENTS, str(folder), peers, generate=True)
         self.stage = Stage(plan, alarm, "here")
-        self.stage.wires._link = lambda *_: SimpleNamespace(send=self._sent, room=MAX_FRAME, close=lambda: None)
+        self.stage.wires._link = lambda _, address: SimpleNamespace(
+            address=address, send=self._sent, room=MAX_FRAME, close=lambda: None
+        )
         self.stage.wires.apply_peers(peers)
         for node in self.stage.nodes.values():
             self.stage.boot(node)
