@@ -32,19 +32,25 @@ class Loader(Protocol):
 
 
 class Meter:
-    """Reports how far preloading is, and how long the rest will take at its rate so far."""
+    """Reports how far preloading is, or another phase with its own ``form``, and how long the rest will take."""
 
-    def __init__(self, keys: int, say: Callable[[str], None], clock: Callable[[], float] = time.monotonic) -> None:
-        self._keys, self._say, self._clock = keys, say, clock
+    def __init__(
+        self,
+        total: int,
+        say: Callable[[str], None],
+        clock: Callable[[], float] = time.monotonic,
+        form: str = "preloading: {done:,} of {total:,} keys",
+    ) -> None:
+        self._total, self._say, self._clock, self._form = total, say, clock, form
         self._began = self._said = clock()
 
     def update(self, left: int) -> None:
-        """So many keys are still to be written."""
-        now, written = self._clock(), self._keys - left
-        if left and written and now - self._said >= EVERY_S:
+        """So many keys are still to be written, or steps to be taken."""
+        now, done = self._clock(), self._total - left
+        if left and done and now - self._said >= EVERY_S:
             self._said = now
-            rest = in_words((now - self._began) * left / written)
-            self._say(f"preloading: {written:,} of {self._keys:,} keys, about {rest} left")
+            rest = in_words((now - self._began) * left / done)
+            self._say(f"{self._form.format(done=done, total=self._total)}, about {rest} left")
 
 
 def preload(world: Loader, trial: Trial, family: Family, say: Callable[[str], None] = lambda text: None) -> None:

@@ -122,7 +122,8 @@ class Simulation:
         self._probing = False
         self._final: FinalRead | None = None
         self._preload: Preload | None = None
-        self.meter: Meter | None = None  # a round of preloading may take minutes of real time, so it reports within one
+        self.say: Callable[[str], None] | None = None  # takes a few words on the progress
+        self._meter: Meter | None = None  # a round of preloading may take minutes, so it reports within one
         self.preloading = Spent()  # the cost of preloading, which is not counted as part of the load
         self._probes: set[int] = set()  # operations of the liveness phase that are in flight
         self._probes_left: dict[int, int] = {}  # client index -> probes it still has to complete
@@ -167,7 +168,7 @@ class Simulation:
         world.weighing = self.family.weighs
         world.load_ends = start + trial.duration
         before = busy_so_far(world)
-        world.run(start + trial.duration)
+        self._run_load()
         after = busy_so_far(world)
         self.busy, self.links_at_load_end = after.since(before), after.links
         if world.weighing:
@@ -200,6 +201,17 @@ class Simulation:
         return record
 
     # --- phases ------------------------------------------------------------------------------------------------------
+
+    def _run_load(self) -> None:
+        """Run the load. A long trace takes minutes, so a person who waits is told how far it is."""
+        if self.say is None:
+            self.world.run(self.started + self.trial.duration)
+            return
+        meter = Meter(100, self.say, form="load: {done}%")
+        for percent in range(1, 101):
+            if not self.world.stopped:
+                self.world.run(self.started + self.trial.duration * percent // 100)
+                meter.update(100 - percent)
 
     def _end_unrecoverable(self, load_end: int, began: float) -> RunRecord:
         """End a trial that lost more disks than the protocol tolerates. Only safety is still required of it."""
@@ -242,7 +254,8 @@ class Simulation:
         return all(machine.name in ready for machine in self.world.servers)
 
     def _write_every_key(self) -> None:
-        self._preload = Preload(self.load, self.trial.workload.keys_to_preload)
+        self._preload = Preload(self.load, keys := self.trial.workload.keys_to_preload)
+        self._meter = self.say and Meter(keys, self.say)
         for client in range(len(self.world.clients)):
             self._write_key(client)
         preload(self, self.trial, self.family)
@@ -257,8 +270,8 @@ class Simulation:
         until = world.now + limit
         while keys.left and world.now < until and not world.stopped:
             world.advance(20_000_000, until)
-            if self.meter is not None:
-                self.meter.update(keys.left)
+            if self._meter is not None:
+                self._meter.update(keys.left)
         if not keys.goes_on(world.now):
             self._client_of.clear()
         return keys.left
@@ -483,12 +496,12 @@ def simulate(
         server_config, client_config: its parameters, validated.
         hashing: compute the trace hash, which only a replay or a comparison needs.
         audits: run the protocol's audits, if the trial checks invariants.
-        progress: called with a few words now and then during a long preload.
+        progress: called with a few words now and then during a long preload or load.
     """
     with infrequent_gc():
         world = partial(World, hashing=hashing)
         simulation = Simulation(trial, family, server_config, client_config, world, audits=audits)
-        simulation.meter = None if progress is None else Meter(trial.workload.keys_to_preload, progress)
+        simulation.say = progress
         record = simulation.run()
         simulation.world.dismantle()
         vars(simulation).clear()

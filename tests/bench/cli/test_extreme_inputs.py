@@ -40,4 +40,4 @@ def test_limits_that_cannot_be_drawn_are_refused(limits):
 def test_a_path_of_5000_characters_is_refused(bench, command):
     done = bench(*command, "a" * 5000 + ".properties")
     assert done.exit_code == 2
-    assert ("there is no file" if "--workload" in command else "is too long, with 5,011 characters") in done.output
+    assert "is too long, with 5,011 characters" in done.output

@@ -190,3 +190,10 @@ def test_closed_loops_send_the_requests_in_their_order(saved):
 def test_the_printed_command_names_the_trace(saved):
     words = shlex.split(command_of(bench.make_trial("raft", workload=saved(CLEAN), duration=0.25)))
     assert (words[words.index("--workload") + 1], {"--mix", "--keys", "--rate"} & set(words)) == ("trace.csv", set())
+
+
+def test_a_long_load_reports_its_progress_and_stays_the_same_trial(monkeypatch):
+    monkeypatch.setattr("bench.runtime.preloading.EVERY_S", 0)
+    said = []
+    told, silent = (bench.run_trial("raft", rate=100, duration=0.5, progress=each) for each in (said.append, None))
+    assert (len(said), told.result.trace_hash) == (99, silent.result.trace_hash)
