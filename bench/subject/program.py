@@ -9,7 +9,7 @@ from protocols.family import Family
 
 from ..errors import UsageError
 from ..trial import Result, Trial
-from ..trial.programs import NOT_SIMULATED, file_name
+from ..trial.programs import NOT_SIMULATED, file_name, server_names
 from .actors import run_on_actors
 from .base import Subject
 from .means import Means, Prepared, Ran
@@ -42,9 +42,15 @@ class Program(Subject):
         refusals.check(trial)
 
     def check_machines(self, trial: Trial) -> None:
-        """Refuse a time per sync."""
+        """Refuse a time per sync, and a machine by a name that is not the same server for the program."""
         if trial.sync_times:
             raise UsageError("fsync does not apply to a program, which uses the host's own disk: leave it out")
+        names = dict(zip(trial.server_machines(), server_names(trial), strict=True))
+        if other := next((each.of for each in trial.machines if names.get(each.of, each.of) != each.of), None):
+            raise UsageError(
+                f"the machine of {other} is ambiguous, because the program calls that server {names[other]}: "
+                "give --param first_node=1, or the machines of a region"
+            )
 
     def run(self, trial: Trial, prepared: Prepared, means: Means) -> Ran:
         """Run the trial on actors."""

@@ -14,7 +14,7 @@ from bench.network.bandwidth import Limits, Pipe, Pipes, passed
 from bench.network.measured import read_network
 from bench.report.sentences.setup import network_parts
 from bench.results.stored_trials import decode_trial
-from bench.run import run_trial
+from bench.run import prepare, run_trial
 from bench.single.summary import closing_line
 from bench.systems.registry import description_of
 from bench.trial import Result
@@ -94,7 +94,12 @@ def test_a_server_has_its_own_card_or_that_of_all() -> None:
 
 
 def test_the_servers_of_a_program_have_cards_under_their_own_names() -> None:
-    assert limits_of(make_trial(bin="sh", nodes=2, bandwidth=1e6)).cards == {"n0": 1e6, "n1": 1e6}
+    program = {"bin": "sh", "nodes": 2, "runtime": "ray"}
+    assert limits_of(make_trial("program", **program, bandwidth=1e6)).cards == {"n0": 1e6, "n1": 1e6}
+    one = {"machine": "n1: bandwidth=1MB", **program}
+    assert limits_of(make_trial("program", **one, param={"first_node": 1})).cards == {"n1": 1e6}
+    with pytest.raises(UsageError, match="calls that server n0"):
+        prepare(make_trial("program", **one))
 
 
 def test_a_stored_trial_keeps_its_limit_per_link_and_says_so() -> None:

@@ -45,7 +45,9 @@ class Schedule:
         self.owner: dict[str, int] = {}
         self.pending: set[int] = set()
         self.troubles = Troubles()
-        self.troubles.speeds, self.troubles.sync_times = supervisor.trial.speeds, supervisor.trial.sync_times
+        names = {f"n{number}": name for number, name in enumerate(supervisor.servers, 1)}  # a program has its own
+        self.troubles.speeds = {names[server]: speed for server, speed in supervisor.trial.speeds.items()}
+        self.troubles.sync_times = supervisor.trial.sync_times
         self._heap: list[tuple[int, int, Callable[[], None]]] = []
         self._sequence = count()
         self._undo: dict[int, Undo] = {}

@@ -174,7 +174,7 @@ def test_a_narrow_link_drops_what_its_queue_cannot_hold(allowed: None) -> None:
                 udp.send("n1", "n2", bytes(8000 - 28))
         udp.passed_on()
         report = network.report("second")
-        assert report.busy["n1 outbound"] == 13 * 8 * MS
+        assert report.busy["n2 inbound"] == 13 * 8 * MS
         assert report.tcp is not None and (report.tcp.queue_bytes, report.dropped) == (100_000, 0)
 
 
