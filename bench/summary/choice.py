@@ -6,7 +6,7 @@ import math
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
-from typing import Any, NamedTuple
+from typing import Any
 
 from ..checkers import harm as harms
 from ..metrics.catalog import LONGEST_OUTAGE, OUTAGE, UNSERVED
@@ -20,8 +20,9 @@ from .differences import Side, clear_differences, concession
 from .goals import Goal
 from .judging import Finding, Outcome
 from .metrics import Measure, Reading, counts, measure
-from .outcomes import UNRECOVERED, VIOLATION, VOID, avoidable, has, is_final, set_aside, worst_frequencies
+from .outcomes import UNRECOVERED, VIOLATION, VOID, avoidable, is_final
 from .promises import risk_of, stronger_than
+from .screening import bounded_by, screen
 from .unresolved import OpenBound, often_beyond
 
 Cause = Measure | str
@@ -226,42 +227,6 @@ def alike(one: Group, other: Group, ranking: Sequence[Measure], among: int) -> b
     return not any(own.beats(theirs, standard) or theirs.beats(own, standard) for own, theirs in pairs)
 
 
-class Screening(NamedTuple):
-    """What counts against each cell before any is ranked.
-
-    Attributes:
-        seen, outcomes: how often it had each bad outcome, and whether that is often enough.
-        findings, aside: as those of a :class:`Decision`.
-        within: the outcomes of the cells that meet the bounds. Only these show that an outcome can be avoided.
-    """
-
-    seen: dict[Group, dict[str, Frequency]]
-    outcomes: dict[Group, dict[str, bool]]
-    findings: dict[Group, dict[str, Finding]]
-    aside: dict[Group, list[str]]
-    within: dict[Group, dict[str, bool]]
-
-
-def screen(groups: Sequence[Group], goal: Goal, excluded: Mapping[Group, Sequence[str]]) -> Screening:
-    """Set aside the cells that miss a bound, are void, or have a bad outcome. The arguments are those of ``decide``."""
-    seen = {group: worst_frequencies(cell.trials for cell in group.parts) for group in groups}
-    outcomes = {group: {name: has(name, found) for name, found in seen[group].items()} for group in groups}
-    ruled_out = goal.avoidable_among(groups)
-    findings = {group: goal.findings(group, ruled_out) for group in groups}
-    missed = {group: [text for text, each in findings[group].items() if not each.passes] for group in groups}
-    aside = {group: texts for group, texts in missed.items() if texts}
-    aside |= {group: [VOID] for group in groups if not all(cell.counted for cell in group.parts)}
-    for group in (each for each in groups if excluded.get(each)):
-        aside[group] = [*dict.fromkeys([*aside.get(group, ()), *excluded[group]])]
-    within = {group: outcomes[group] for group in groups if group not in aside}
-    return Screening(seen, outcomes, findings, aside | set_aside(within, _bounded(goal)), within)
-
-
-def _bounded(goal: Goal) -> list[str]:
-    """The bad outcomes that a goal judges by a bound of its own, or allows."""
-    return [*(goal.columns[bound.key] for bound in goal.bounds), *goal.allowed]
-
-
 def decide(
     conditions: Mapping[str, Any],
     groups: Sequence[Group],
@@ -285,7 +250,7 @@ def decide(
         excluded: the bad outcomes and the bounds for which a cell is known to be out, whatever further trials show.
         present: the user's setting, which leads unless the leader is shown to differ from it.
     """
-    excluded, bounded = excluded or {}, _bounded(goal)
+    excluded, bounded = excluded or {}, bounded_by(goal)
     seen, outcomes, findings, aside, within = screen(groups, goal, excluded)
     left = [group for group in groups if group not in aside]
     # Where every cell did the same harm, doing less of it comes before speed.

@@ -240,19 +240,14 @@ class Measure:
 
     def beats(self, one: Estimate | None, other: Estimate | None, comparisons: int = 1) -> bool:
         """Whether the trials show that one cell at its worst is better than the other at its best."""
-        return beats(one, other, self.maximise, comparisons)
+        if one is None or other is None:
+            return one is not None
+        worst, best = [each.worst for each in one.readings], [each.best for each in other.readings]
+        return below(best, worst, comparisons) if self.maximise else below(worst, best, comparisons)
 
     def cost(self, found: Estimate | None) -> float:
         """What orders the cells by their medians alone, the best one first. Undetected outages are all alike."""
         return cost(found, self.maximise)
-
-
-def beats(one: Estimate | None, other: Estimate | None, maximise: bool, comparisons: int = 1, q: float = 0.5) -> bool:
-    """:meth:`Measure.beats` for any metric, such as a study's objective, and for any quantile ``q`` of it."""
-    if one is None or other is None:
-        return one is not None
-    worst, best = [each.worst for each in one.readings], [each.best for each in other.readings]
-    return below(best, worst, comparisons, q=q) if maximise else below(worst, best, comparisons, q=q)
 
 
 def cost(found: Estimate | None, maximise: bool) -> float:

@@ -16,9 +16,10 @@ from ..results.decision import Judgement
 from ..stats.compromise import costs_of, pareto
 from ..stats.intervals import share
 from ..summary import Decision, Group
-from ..summary.choice import alike, decide, sample_of, screen
+from ..summary.choice import alike, decide, sample_of
 from ..summary.metrics import measure as measure_of
 from ..summary.outcomes import IN_DOUBT, NOT_HELD, OUTSIDE, RISKS, TOO_FEW, VIOLATION, VOID
+from ..summary.screening import screen
 from . import metrics
 from .as_cells import Finals, Terms, as_measured
 from .conditions import by_condition
