@@ -47,7 +47,7 @@ class PrivateNetwork:
         latencies = dict.fromkeys(permutations(MEMBERS, 2), latency)
         self.relays: dict[str, RelayProcess] = {}
         for name, here in MACHINES.items():
-            limits = Limits(cards=dict.fromkeys(MEMBERS, bandwidth) if bandwidth else {})
+            limits = Limits(cards={"n2": bandwidth} if bandwidth else {})
             plan = Plan(TOKEN, name, "127.0.0.1", here, ADDRESSES, latencies, Network(), 1, segments, limits)
             self.relays[name] = stack.enter_context(closing(RelayProcess(plan)))
         self.entrances = {name: words for each in self.relays.values() for name, words in each.entrances.items()}
