@@ -170,5 +170,6 @@ def test_a_study_on_actors_is_published_as_a_benchmark(tmp_path: Path, monkeypat
     published = "".join(file.read_text() for file in folder.glob("*.md"))
     for text in (said, Path("run/report.html").read_text(), published):
         text = " ".join(text.split())
-        assert all(word in text for word in ("throughput", "Ray actors", "One rack.")) and "(simulated)" not in text
+        assert all(word in text for word in ("p50", "Ray actors", "One rack.")) and "(simulated)" not in text
+    assert "throughput" in published, "the terminal has only the metrics that decide, and this has all"
     assert CliRunner().invoke(main, [*Published.read(folder).words[1:], "--dry-run"]).exit_code == 0
