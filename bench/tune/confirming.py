@@ -14,6 +14,7 @@ import msgspec
 from ..checkers import harm as harms
 from ..results.decision import Judgement
 from ..stats.compromise import costs_of, pareto
+from ..stats.contest import EQUAL
 from ..stats.intervals import share
 from ..summary import Decision, Group
 from ..summary.choice import alike, decide, sample_of
@@ -204,6 +205,9 @@ class Contest:
         shown = [*self.ranking, *map(measure_of, done)]
         goal = self._terms.goal
         found = decide({}, self.groups, self.ranking, goal, shown=shown, excluded=self._excluded, present=present)
+        unchanged = (group for group, row in zip(self.groups, self.rows, strict=True) if row.name.endswith("default"))
+        if found.form == EQUAL and present is None and (present := next(unchanged, None)):
+            found = decide({}, self.groups, self.ranking, goal, shown=shown, excluded=self._excluded, present=present)
         # The search chose the leader for its first objective, even if no other finalist is left to show that.
         return found if found.merits else replace(found, merits=(self.ranking[0],), best=True)
 

@@ -58,6 +58,11 @@ def test_the_present_setting_leads_unless_it_is_shown_to_be_worse(present: list[
     assert found.winner == winner and ("Keep your current setting" in advice.choice(found)[0]) == bool(winner)
 
 
+def test_a_default_that_is_equal_to_the_best_stays() -> None:
+    found = contest(row(1, [1.0, 1.001] * 5), row(2, [1.002, 1.003] * 5, name="raft's default"))
+    assert (found.decision.form, found.winner) == ("equal", 1)
+
+
 def test_every_decision_can_be_put_into_words() -> None:
     forms = set()
     for rng in map(np.random.default_rng, range(25)):
