@@ -326,12 +326,13 @@ _OPTIONAL = (
         "time, as it does by default. Of real servers, only a proxy or a private network counts them.",
     ),
     Metric(
-        "bytes_between_regions", "bytes between regions", NUMBER,
+        "bytes_between_regions", "traffic between regions in bytes", NUMBER,
         "The bytes that servers and clients sent to another region during the load, in all directions together. Those "
         "that still waited for bandwidth at its end are left out.",
     ),
     Metric(
-        "bytes_between_regions_per_s", "bytes per second between regions", NUMBER, "The same, per second of the load.",
+        "bytes_between_regions_per_s", "traffic between regions in bytes/s", NUMBER,
+        "The same, per second of the load.",
     ),
     Metric(
         "held_up_s", "held up", SECONDS,

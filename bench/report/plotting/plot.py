@@ -160,14 +160,21 @@ class Plot:
             limits[plot.x] = MOST_VALUES
         for axis, most in limits.items():
             if len(values := plot.values(axis)) > most:
-                said = f"{most} of the {len(values):,} values of {axis_title(axis)} are drawn."
-                plot = plot._only(axis, spread(values, most), said)
+                largest = axis in costs.PARTS  # servers and links have no order, and the busiest ones matter
+                which = f"The {most} largest" if largest else most
+                said = f"{which} of the {len(values):,} values of {axis_title(axis)} are drawn."
+                plot = plot._only(axis, plot._largest(axis)[:most] if largest else spread(values, most), said)
         if plot.kind != HEAT and len(lines := plot.lines()) > MOST_LINES:
             kept = tuple(group for line in spread(lines, MOST_LINES) for group in line)
             names = listed([axis_title(axis) for axis in plot.by])
             said = f"{MOST_LINES} of {plural(len(lines), 'line')} by {names} are drawn."
             plot = replace(plot, groups=kept, omitted=(*plot.omitted, said))
         return plot._first_searches() if plot.each_seed else plot
+
+    def _largest(self, axis: str) -> list[Any]:
+        """The values of an axis, by the first metric in falling order."""
+        found = [(each.value, group.point[axis]) for group in self.groups if (each := group.estimate(self.y[0]))]
+        return distinct([value for _, value in sorted(found, key=lambda each: -each[0])])
 
     def _with_distinct_titles(self) -> Plot:
         """A script's ``outage_s`` has the same title as ``unavailable_s``, and it is the script's that keeps it."""

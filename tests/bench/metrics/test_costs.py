@@ -105,6 +105,13 @@ def test_a_plot_shows_the_leader_although_each_seed_elects_another(swept: SweepR
     assert bench.plot(swept, x="node", y=["cpu", "syncs"]).axes
 
 
+def test_a_plot_of_too_many_links_keeps_the_busiest(swept: SweepResult) -> None:
+    """Five servers and the clients have up to 30 links, and the leader's four carry every value."""
+    plot = requested(swept, request_of(x="link", where={"nodes": 5})).fitted()
+    assert len(plot.groups) == 16
+    assert sum(group.point["link"].startswith("leader>n") for group in plot.groups) >= 4
+
+
 @pytest.mark.parametrize(
     "asked",
     [{"x": "node", "y": "p99"}, {"x": "link", "y": "cpu"}, {"x": "node", "by": "link"}, {"by": "node", "kind": "cdf"}],
