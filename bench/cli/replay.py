@@ -45,6 +45,7 @@ def command(
     run: str, key: str | None, rerun: bool, quiet: bool, page: Path | None, start: str | None, until: str | None
 ) -> int:
     """Load, run, compare, show."""
+    from ..bundle.families import CODE
     from ..errors import EXIT_HARNESS, Interrupted, UsageError
     from ..hunt.scenario import is_script
     from ..results import single_runs
@@ -110,6 +111,8 @@ def command(
     before = recorded.result.provenance.get("code_version") if recorded.result is not None else None
     if before != (now := result.provenance.get("code_version")):
         out.print(f"the code has changed since: it was version {before}, this is {now}")
+        if (copies := recorded.path.parent / CODE).is_dir():
+            out.print(f"the protocol's files as they were are in {shown(copies)}", highlight=False, soft_wrap=True)
     elif is_users(subject_of(recorded.trial.protocol).family):
         from ..hunt.determinism import difference
 

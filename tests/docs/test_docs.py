@@ -14,6 +14,7 @@ from bench import reference
 from bench.cli import VERBS, main
 from bench.reference.listed import PAGES as LISTED
 from bench.spec.command_lines import study_parameters, sweep_parameters
+from protocols.registry import MODULES
 from tests.docs.pages import ROOT, WRITTEN, blocks
 from tests.docs.running import commands, run_page
 
@@ -81,6 +82,7 @@ def test_the_reference_lists_what_the_manual_imports_under_the_same_path() -> No
         for path, names in imports.findall(block.text)
         for name in names.split(", ")
         if not name.isupper()  # constants have no docstring
+        if f"{path}.{name}" not in MODULES.values()  # a built-in protocol has a page of its own
     }
     assert ("bench.sweep", "Sweep") in imported
     assert imported - listed == set()
