@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
 import numpy as np
@@ -16,7 +16,7 @@ from ..history import FAIL, OK, History
 from ..history.history import CAS, READ, WRITE
 from ..metrics import outage, recovery, tradeoffs
 from ..metrics.overload import overloaded
-from ..metrics.periods import within
+from ..metrics.periods import Period, within
 from ..metrics.series import period_of
 from ..metrics.silences import maximal_gap_quantile
 from ..network.spec import has_jitter, loses_messages
@@ -230,8 +230,8 @@ def shortfall(trial: Trial, record: RunRecord, gap: outage.Unavailability | None
     rate = trial.workload.rate / 1e9 if changed else record.offered / end
     asked = rate * sum(stop - start for start, stop in calm)
     history = record.history
-    if trial.workload.trace is not None:  # its rate is uneven
-        asked = np.count_nonzero(within(calm, history.intended)) * record.offered / max(1, record.offered - record.shed)
+    if trial.workload.trace is not None:
+        asked = _answers_due(history, calm) * record.offered / max(1, record.offered - record.shed)
     if asked < MINIMUM_ASKED:
         return None
     ended = np.sort(history.completed[(history.outcome == OK) | (history.outcome == FAIL)])
@@ -242,6 +242,16 @@ def shortfall(trial: Trial, record: RunRecord, gap: outage.Unavailability | None
         f"the load fell short: while no fault was active, {answered} operations were answered "
         f"where {asked:.0f} were asked for ({answered / asked:.0%})"
     )
+
+
+def _answers_due(history: History, periods: Sequence[Period]) -> int:
+    """The answers that these periods would have if every request took as long as the first ones did.
+
+    A trace has an uneven rate, so more of its requests may be on their way at the end of a period than at its start.
+    """
+    first = (history.completed - history.intended)[(history.outcome == OK) & (history.intended >= 0)]
+    usual = int(np.quantile(first[:MINIMUM_OPERATIONS], 0.75)) if len(first) else 0
+    return int(np.count_nonzero(within(periods, history.intended + usual) & (history.intended >= 0)))
 
 
 def _negligible(trial: Trial, record: RunRecord, gap: outage.Unavailability) -> bool:

@@ -158,7 +158,7 @@ def _recorded(setup: Setup) -> Finding:
     trace, known = setup.trial.workload.trace, dict(setup.trial.workload.mix)
     assert trace is not None
     if lacking := [name for name, count in zip(FUNCTIONS, trace.counts, strict=True) if count and name not in known]:
-        return PARTLY, f"each {' or '.join(lacking)} is sent as a write, because not every subject of this run has one"
+        return PARTLY, f"each {' or '.join(lacking)} is sent as a write, because a subject of this run has none"
     sized = trace.mean_bytes is not None and (setup.real or runs_program(setup.trial))
     return (PARTLY, found[1]) if sized and (found := _value_bytes(setup)) else None
 

@@ -40,7 +40,7 @@ from ..trial.mutation import brought
 from ..trial.programs import UNSENT
 from ..trial.promises import LIVENESS, caveat
 from ..trial.remedies import notes, round_trips
-from ..units import exact_duration, listed, nanoseconds, plural, rounded_duration
+from ..units import exact_duration, listed, nanoseconds, plural, rounded_duration, seconds
 from ..workload.maelstrom import IDLE, LIN_KV, PREFIX
 
 _OVERLOADED = "the system was overloaded, and fell ever further behind the load; try a lower --rate"
@@ -79,6 +79,12 @@ def title(trial: Trial) -> str:
     """The trial in one line."""
     workload = trial.workload
     loop = f"open loop, {workload.rate:g} ops/s" if workload.rate else "closed loop"
+    length = exact_duration(trial.duration)
+    if workload.trace and workload.rate:
+        loop = f"{workload.trace.name} at {number(workload.rate)} ops/s"
+        if round(trial.requests) > workload.trace.requests:
+            loop += f", {trial.requests / workload.trace.requests:.3g} times over"
+        length = rounded_duration(seconds(trial.duration))
     if workload.rate == IDLE:
         loop = "no requests"
     mutant = f" [{trial.mutant}]" if trial.mutant else ""
@@ -95,7 +101,7 @@ def title(trial: Trial) -> str:
             nodes,
             "real servers" if trial.runtime == "ray" and subject_of(trial.protocol).real else trial.runtime,
             f"seed {trial.seed}",
-            f"{exact_duration(trial.duration)} of load",
+            f"{length} of load",
             f"{clients}, {loop}",
         )
     )

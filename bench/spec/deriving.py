@@ -30,6 +30,7 @@ from ..trial import Trial
 from ..trial.derived import CLOSED_LOOP, Derived
 from ..units import nanoseconds, seconds
 from ..workload.loads import REGISTER, kind_of
+from ..workload.recording import Recording
 from ..workload.spec import Workload
 from .links import loses_at_random
 from .needs import PER_OUTAGE, Needs, added_trip_s, needs_of, stated_faults
@@ -96,12 +97,12 @@ def derive(trials: Sequence[Trial], aim: Aim, fixed: Derived, *, live: bool = Fa
         keys = max(_keys(trial, Workload().keys if few else needs.keys, aim) for trial, needs in left_open["keys"])
     if duration is None and (timed := [each for each in cells if "duration" in each[0].derived_values]):
         least_s = max(_least_s(trials, live), _for_requests_s(timed, rate, aim))
-        duration = nanoseconds(_rounded_up(max(_duration_s(trial, needs, least_s) for trial, needs in timed)))
+        needed_s = max(_duration_s(trial, needs, least_s) for trial, needs in timed)
+        duration = nanoseconds(_rounded_up(needed_s))
         if not aim.throughput and (replay := _replay([trial for trial, _ in timed])):
             only_replays = all(each.workload.trace and not (each.faults or _is_endless(each)) for each, _ in timed)
-            duration = (
-                replay if only_replays and replay > max(each.warmup for each, _ in timed) else max(duration, replay)
-            )
+            suffices = replay > max(each.warmup for each, _ in timed) if only_replays else seconds(replay) >= needed_s
+            duration = replay if suffices else max(duration, replay)
     return Derived(duration=duration, rate=rate, keys=keys)
 
 
@@ -171,9 +172,12 @@ def _for_requests_s(cells: Sequence[tuple[Trial, Needs]], derived_rate: float | 
 
 
 def _replay(trials: Sequence[Trial]) -> int:
-    """The ns in which a trace is replayed once; 0 without any. As for requests, the fastest replay decides."""
-    loads = (trial.workload for trial in trials)
-    return min((int(each.trace.requests * 1e9 / each.rate) for each in loads if each.trace and each.rate), default=0)
+    """The ns in which each trace is replayed once; 0 without any. As for requests, its highest rate decides."""
+    rates: dict[Recording, float] = {}
+    for load in (trial.workload for trial in trials):
+        if load.trace and load.rate:
+            rates[load.trace] = max(load.rate, rates.get(load.trace, 0))
+    return max((int(trace.requests * 1e9 / rate) for trace, rate in rates.items()), default=0)
 
 
 def _closed_rate(trial: Trial, needs: Needs) -> float:

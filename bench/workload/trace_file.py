@@ -5,7 +5,7 @@ It may be compressed, and its rows need not be in order of time. Other columns a
 
 | column | also called | holds |
 |---|---|---|
-| ``time`` | ``timestamp``, ``ts``, ``start`` | seconds, another unit as in ``time_ms``, a Unix time, or an ISO date |
+| ``time`` | ``timestamp``, ``ts``, ``start`` | seconds, another unit as in ``time_ms``, a Unix time, or a date |
 | ``operation`` | ``op``, ``command``, ``method`` | one of the operations below |
 | ``key`` | ``object``, ``id`` | any text |
 | ``size``, optional | ``value_size``, ``bytes`` | bytes of the value that was written or found; 0 for a miss |
@@ -14,14 +14,15 @@ It may be compressed, and its rows need not be in order of time. Other columns a
 |---|---|
 | read | ``read``, ``get``, ``gets``, ``select``, ``fetch``, ``lookup``, ``head`` |
 | write | ``write``, ``set``, ``setex``, ``put``, ``post``, ``insert``, ``update``, ``add``, ``replace``, ``append``, \
-``prepend``, ``incr``, ``decr`` |
+``prepend``, ``patch``, ``incr``, ``decr`` |
 | compare-and-set | ``cas`` |
 | delete | ``delete``, ``del``, ``remove`` |
-| left out | ``scan``, ``touch``, ``expire``, ``ttl``, ``ping``, ``stats`` |
+| left out | ``scan``, ``touch``, ``expire``, ``ttl``, ``ping``, ``stats``, ``options`` |
 
-A subject that has no compare-and-set or no delete gets a write in its place. Requests with the same time are spread at
-random over that second, or over the finest decimal place that the times have. The clients take the requests in turn.
-Keys whose first request finds a value are preloaded. A value has at least 8 bytes.
+A date has ISO's form or that of Apache's logs. A subject that has no compare-and-set or no delete gets a write in its
+place. Requests with the same time are spread at random over that second, or over the finest decimal place that the
+times have. The clients take the requests in turn. Keys whose first request finds a value are preloaded. A value has at
+least 8 bytes.
 
 By default the load is the whole trace at its own speed. ``--duration`` replays its beginning, or repeats it. ``--rate``
 stretches the times so that this is the mean rate, and ``--threads`` sends the requests in closed loops.
@@ -57,13 +58,15 @@ if TYPE_CHECKING:
 LEFT_OUT = len(FUNCTIONS)
 _WORDS = {
     READ: "read get gets select fetch lookup head",
-    WRITE: "write set setex put post insert update add replace append prepend incr decr",
+    WRITE: "write set setex put post insert update add replace append prepend patch incr decr",
     CAS: "cas",
     DELETE: "delete del remove",
-    LEFT_OUT: "scan touch expire ttl ping stats",
+    LEFT_OUT: "scan touch expire ttl ping stats options",
 }
 OPERATIONS = {word: code for code, words in _WORDS.items() for word in words.split()}
 SECOND = 1_000_000_000
+_DATES = {r"\d{4}-\d\d-\d\d": "ISO8601", r"\d\d/[A-Za-z]{3}/\d{4}:": "%d/%b/%Y:%H:%M:%S %z"}
+"""How a date begins, and its format. Other forms leave open whether the day or the month comes first."""
 _HEAD = 100_000
 """Characters at the beginning of a file in which its header is looked for."""
 
@@ -114,7 +117,7 @@ class _Reader:
         self._path = path
         self._columns = columns
         self._line = columns.header + 1  # the first of the next block
-        self._dated: bool | None = None
+        self._dated: str | None = None  # the format of its dates; empty for numbers
         self._parts: tuple[list[NDArray[Any]], ...] = ([], [], [], [])
         self.counted: Counter[str] = Counter()
 
@@ -178,13 +181,13 @@ class _Reader:
         import pandas as pd
 
         if self._dated is None:
-            self._dated = re.match(r"\d{4}-\d\d-\d\d", str(cells.iloc[0])) is not None
+            self._dated = next((form for start, form in _DATES.items() if re.match(start, str(cells.iloc[0]))), "")
         if self._dated:
-            dates = pd.to_datetime(cells.astype(str), format="ISO8601", utc=True, errors="coerce")
+            dates = pd.to_datetime(cells.astype(str), format=self._dated, utc=True, errors="coerce")
             times = (dates - pd.Timestamp(0, tz="UTC")).dt.total_seconds().to_numpy(np.float64)
         else:
             times = _numbers(cells)
-        allowed = "a date as in the first row" if self._dated else "a number of 0 or more, or ISO dates in all rows"
+        allowed = "a date as in the first row" if self._dated else "a number of 0 or more, or 2026-05-31 10:00:00"
         self._check(cells, ~(np.isfinite(times) & (times >= 0)), allowed)
         return np.asarray(times, np.float64)
 
@@ -198,7 +201,7 @@ class _Reader:
         if SIZE not in table:
             return np.full(len(table), UNKNOWN, np.int32)
         cells, most = table[SIZE], limits.VALUE_BYTES
-        given = cells.notna().to_numpy()
+        given = (cells.notna() & (cells != "-")).to_numpy()  # as in the log of a web server
         sizes = np.where(given, _numbers(cells), UNKNOWN)
         valid = (sizes >= 0) & (sizes <= min(most.most, 2**31 - 1)) & (sizes == np.floor(sizes))
         self._check(cells, given & ~valid, f"a whole number of bytes from 0 to {most.shown(most.most)}")

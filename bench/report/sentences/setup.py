@@ -68,7 +68,8 @@ def operations_text(trial: Trial) -> str:
     distribution = f"YCSB's {load.distribution}" if load.draws_as_ycsb else f"{load.distribution}{skew}"
     keys = f"{load.keys} key{'s' if load.keys != 1 else ''}, {distribution}"
     if load.trace is not None:
-        keys = f"{load.trace}, on {plural(load.keys, 'key')}"
+        repeats = load.rate is None or round(trial.requests) > load.trace.requests
+        keys = f"{load.trace}{' over and over' * repeats}, on {plural(load.keys, 'key')}"
     if load.conflict_share is not None:
         keys = f"{load.conflict_share * 100:g}% on one key, and the rest on each client's own keys"
     keys += ", preloaded" * load.preload

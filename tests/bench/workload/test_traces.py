@@ -13,6 +13,7 @@ from bench.errors import UsageError
 from bench.files import unpacking
 from bench.spec.command import command_of
 from bench.subject import subject_of
+from bench.sweep import Sweep
 from bench.trial import Trial
 from bench.workload.generator import split
 from bench.workload.loads import make_load
@@ -163,6 +164,37 @@ def test_a_quiet_beginning_before_a_fault_is_no_shortfall(saved):
     file = saved(f"time,op,key,size\n{steady(60, 60)}{steady(900, 600, start=1)}")
     run = bench.run_trial("raft", workload=file, fault="crash follower at 1s for 200ms", duration=2.5).result
     assert (run.verdict, run.trial, run.operations.ok) == ("valid", "complete", 960)
+
+
+def test_a_last_burst_that_is_on_its_way_is_no_shortfall(saved):
+    """Its 200 requests take 80 ms each, and the load ends 50 ms after the first."""
+    file = saved(f"time,op,key,size\n{steady(100, 50)}{steady(200, 4000, start=2)}")
+    run = bench.run_trial("raft", workload=file, latency="20ms").result
+    assert (run.verdict, run.trial, run.operations.ok, run.overloaded) == ("valid", "complete", 300, False)
+
+
+def test_a_trace_that_asks_for_more_than_a_card_carries_is_an_overload(saved):
+    """A card of 20 kB/s carries fewer than 100 requests of over 200 bytes per second."""
+    run = bench.run_trial("raft", workload=saved(f"time,op,key,size\n{steady(600, 300)}"), bandwidth="20kB").result
+    assert run.overloaded and run.throughput_ops_s < 100
+
+
+def test_compared_traces_are_all_replayed_whole(saved, tmp_path):
+    files = [saved(f"time,op,key,size\n{steady(count, 100)}", f"{count}.csv") for count in (100, 250)]
+    result = bench.run_sweep(Sweep.of("null", {"workload": files}), runtime="sim", seeds=1, jobs=1, out=tmp_path / "r")
+    assert list(result.frame()["ok"]) == [250, 250]
+
+
+def test_a_fault_does_not_repeat_a_trace_that_is_long_enough(saved):
+    trial = bench.make_trial("raft", workload=saved(f"time,op,key,size\n{steady(485, 100)}"), fault="crash n1 at 1s")
+    assert len(sent(trial)) == 485
+
+
+def test_the_log_of_a_web_server_is_read(saved):
+    rows = ["00 +0000,PATCH,/a,-", "01 +0000,OPTIONS,/a,-", "02 +0000,GET,/b,70"]
+    log = "time,method,id,bytes\n" + "".join(f"01/Mar/2026:12:00:{row}\n" for row in rows)
+    times, functions, _, sizes = read_trace(saved(log)).recording.unpacked()
+    assert (times.tolist(), functions.tolist(), sizes.tolist()) == ([0, 2000 * MS], [1, 0], [-1, 70])
 
 
 def test_the_history_of_a_trace_is_checked(saved):
