@@ -33,11 +33,8 @@ from typing import Any, Literal
 import msgspec
 
 from ...history.operations import Operation
+from ..allowance import CONFIGURATION_BYTES, OUT_OF_MEMORY, OUT_OF_TIME, most_bytes
 
-MAX_CONFIGURATIONS = 1_000_000
-"""Memory bound: about 300 bytes each."""
-MAX_BYTES = 300_000_000
-"""Memory bound for the states themselves."""
 _CLOCK_EVERY = 256
 
 StepFunction = Callable[[Any, Operation], Any]
@@ -189,20 +186,21 @@ class _Timeline:
             self._movers = [mover for mover in self._movers if mover[1] is not call]
 
 
-def search(calls: Sequence[Call], machine: Machine, deadline: float, limit: int = MAX_CONFIGURATIONS) -> Found:
+def search(calls: Sequence[Call], machine: Machine, deadline: float, limit: int | None = None) -> Found:
     """Whether the calls on one object have a linearization.
 
     Args:
         calls: optional ones must not be ``observes``: they constrain nothing.
         machine: the object, in its initial state 0.
         deadline: of ``time.monotonic()``.
-        limit: configurations to remember before giving up.
+        limit: configurations to remember before giving up; by default, as many as the memory holds.
     """
     answered = max((call.end for call in calls if not call.optional), default=None)
     if answered is None:
         return Found("valid")
     timeline = _Timeline([call for call in calls if call.start <= answered], answered)
     total, moments, after = len(timeline.ends), timeline.moments, machine.after
+    room = most_bytes() if limit is None else limit * CONFIGURATION_BYTES
     seen: dict[tuple[int, int, int], list[int]] = {}
     expanded = furthest = 0
     stack: list[tuple[int, int, int]] = [(0, 0, 0)]
@@ -228,9 +226,9 @@ def search(calls: Sequence[Call], machine: Machine, deadline: float, limit: int 
         furthest = max(furthest, index)
         if expanded % _CLOCK_EVERY == 0:
             if monotonic() > deadline:
-                return Found("unknown", why="out of time", configurations=expanded)
-            if expanded + len(stack) > limit or machine.bytes > MAX_BYTES:
-                return Found("unknown", why="out of memory", configurations=expanded)
+                return Found("unknown", why=OUT_OF_TIME, configurations=expanded)
+            if (expanded + len(stack)) * CONFIGURATION_BYTES + machine.bytes > room:
+                return Found("unknown", why=OUT_OF_MEMORY, configurations=expanded)
         _push(stack, moment, index, state, done, after)
         if moment.call.optional:
             stack.append((index + 1, state, done))

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Hashable, Sequence
 from time import monotonic
-from typing import Any
+from typing import Any, NamedTuple
 
 from ...history.history import FAIL, INFO, NEVER, OK
 from ...history.operations import MISSING, Operation
+from ..allowance import in_turns
 from ..register import judging as registers
 from . import locks, queues, sets, stacks
 from .cells import Cells, is_cell, say, where
@@ -41,6 +42,11 @@ def _foreseeing(step: StepFunction, seen: Seen) -> StepFunction:
         return after if after is None or after is state else seen(after)
 
     return foresee
+
+
+class _Searched(NamedTuple):
+    decision: Decision
+    why: str = ""
 
 
 class _Judge:
@@ -81,11 +87,7 @@ class _Judge:
             return quick
         unknown = quick.reason
         hard.sort(key=lambda each: len(each[1]))
-        for left, (key, rows) in zip(range(len(hard), 0, -1), hard, strict=True):
-            now = monotonic()
-            decision = self._search(
-                rows, now + (self.deadline - now) / left
-            )  # a hard one leaves the others their share
+        for (key, _), (decision, _) in in_turns(hard, lambda each, until: self._search(each[1], until), self.deadline):
             if decision.word == "invalid":
                 return Decision("invalid", f"{where(key)}: {decision.reason}", decision.rows)
             if decision.word == "unknown":
@@ -129,7 +131,7 @@ class _Judge:
 
     # --- search -----------------------------------------------------------------------------------------------------
 
-    def _search(self, rows: Sequence[int], deadline: float) -> Decision:
+    def _search(self, rows: Sequence[int], deadline: float) -> _Searched:
         step = self.model.step
         if self.model.lookahead is not None:
             step = _foreseeing(step, self.model.lookahead([self.operations[row] for row in rows]))
@@ -137,11 +139,10 @@ class _Judge:
         calls = self._calls(rows, machine)
         found = search(calls, machine, deadline)
         if found.word == "valid":
-            return VALID
+            return _Searched(VALID)
         if found.word == "unknown":
-            return Decision(
-                "unknown", f"{found.why} after {found.configurations} configurations of {len(calls)} operations"
-            )
+            spent = f"{found.configurations} configurations of {len(calls)} operations"
+            return _Searched(Decision("unknown", f"{found.why} after {spent}"), found.why)
         # The lookahead of a store only merges states that no operation here can tell apart, so it serves for any part.
         exact = self.model.lookahead in (None, of_store)
         assert found.stuck is not None
@@ -152,7 +153,7 @@ class _Judge:
         else:
             words = f"no order of {len(part)} operations explains what the clients saw"
             words += f"; {self.describe(last.row)} cannot be placed"
-        return Decision("invalid", words, tuple(sorted(call.row for call in part)))
+        return _Searched(Decision("invalid", words, tuple(sorted(call.row for call in part))))
 
     def _evidence(self, rows: Sequence[int]) -> list[Call]:
         """Few calls that show the violation; none if that is too hard."""

@@ -13,6 +13,7 @@ from typing import Protocol
 
 from ...history.history import NEVER, NIL
 from ...units import plural
+from ..allowance import in_turns
 from ..object.decision import Decision
 from .search import FEW, Found, can_be_ordered, search
 from .shrink import Whole
@@ -69,9 +70,7 @@ def judge(keys: Mapping[int, Sequence[Step]], words: Words, deadline: float) -> 
     unknown = ""
     if not violations:  # one is enough, and the quick ones are also the clear ones
         to_search.sort(key=lambda each: len(each[1]))
-        for left, (key, useful) in zip(range(len(to_search), 0, -1), to_search, strict=True):
-            now = monotonic()
-            found = search(useful, now + (deadline - now) / left)  # one hard key leaves the others their share
+        for (key, useful), found in in_turns(to_search, lambda each, until: search(each[1], until), deadline):
             if found.word == "invalid":
                 assert found.stuck is not None
                 past = _as_of(useful, found.stuck.end)

@@ -27,14 +27,16 @@ from __future__ import annotations
 from bisect import insort
 from collections.abc import Sequence
 from dataclasses import dataclass
+from operator import attrgetter
 from time import monotonic
 from typing import Literal
 
+import msgspec
+
 from ...history.history import NIL
+from ..allowance import CONFIGURATION_BYTES, OUT_OF_MEMORY, OUT_OF_TIME, most_bytes
 from .steps import Step
 
-MAX_CONFIGURATIONS = 1_500_000
-"""Memory bound: about 300 bytes each."""
 _CLOCK_EVERY = 512
 
 
@@ -55,33 +57,35 @@ class Found:
     configurations: int = 0
 
 
-@dataclass(frozen=True)
-class _Mover:
-    """An open step that changes the register, with its place in the set of open steps."""
+class _Mover(msgspec.Struct, gc=False):
+    """An open step that changes the register, with its place in the set of open steps.
+
+    Attributes:
+        needed_until: the last answer that needs what it gives. It is silent after that.
+    """
 
     bit: int
     need: int | None
     gives: int
     step: Step
+    needed_until: int
 
 
-def _end(mover: _Mover) -> int:
-    return mover.step.end
+_end = attrgetter("step.end")
 
 
-class _Moment:
-    """What is open just before one answer, the same for every configuration that gets there."""
+class _Moment(msgspec.Struct, gc=False):
+    """What is open just before one answer, the same for every configuration that gets there.
 
-    __slots__ = ("avoiders", "bit", "movers", "optional", "readers", "silent", "step")
+    Moments share their tables and lists until these change, so nothing here is ever altered.
+    """
 
-    def __init__(self, step: Step, bit: int) -> None:
-        self.step = step
-        self.bit = bit
-        self.readers: dict[int, int] = {}
-        self.avoiders: dict[int, int] = {}
-        self.movers: list[_Mover] = []
-        self.silent = 0
-        self.optional = 0
+    step: Step
+    bit: int
+    readers: dict[int, int]
+    avoiders: dict[int, int]
+    movers: list[_Mover]
+    optional: int
 
 
 class _Timeline:
@@ -111,13 +115,8 @@ class _Timeline:
     def __len__(self) -> int:
         return len(self.answers)
 
-    def moment(self, index: int) -> _Moment:
-        """What is open before answer ``index``."""
-        while len(self.moments) <= index:
-            self._extend()
-        return self.moments[index]
-
-    def _extend(self) -> None:
+    def extend(self) -> _Moment:
+        """The next moment."""
         index = len(self.moments)
         if index:
             self._close(self.answers[index - 1])
@@ -126,20 +125,10 @@ class _Timeline:
         while self._next < len(self.starts) and self.starts[self._next].start <= answer.end:
             self._open(self.starts[self._next])
             self._next += 1
-        moment = _Moment(answer, self._bits[id(answer)])
-        moment.optional = self._optional
-        moment.readers = self._readers.copy()
-        moment.avoiders = self._avoiders.copy()
-        for mover in self._movers:
-            silent = not self._sees_all and self._last_need.get(mover.gives, -1) < index
-            if silent and mover.need is None and not mover.step.optional:
-                moment.silent |= mover.bit
-                if mover.step is not answer:
-                    continue
-            elif silent and mover.step.optional:
-                continue
-            moment.movers.append(mover)
+        bit = self._bits[id(answer)]
+        moment = _Moment(answer, bit, self._readers, self._avoiders, self._movers, self._optional)
         self.moments.append(moment)
+        return moment
 
     def _open(self, step: Step) -> None:
         if self._free:
@@ -149,37 +138,46 @@ class _Timeline:
             self._width += 1
         self._bits[id(step)] = bit
         if step.gives is not None:
-            insort(self._movers, _Mover(bit, step.need, step.gives, step), key=_end)
+            needed_until = len(self.answers) if self._sees_all else self._last_need.get(step.gives, -1)
+            self._movers = self._movers.copy()
+            insort(self._movers, _Mover(bit, step.need, step.gives, step, needed_until), key=_end)
             if step.optional:
                 self._optional |= bit
         elif step.avoid is not None:
-            self._avoiders[step.avoid] = self._avoiders.get(step.avoid, 0) | bit
+            self._avoiders = _toggled(self._avoiders, step.avoid, bit)
         elif step.need is not None:
-            self._readers[step.need] = self._readers.get(step.need, 0) | bit
+            self._readers = _toggled(self._readers, step.need, bit)
 
     def _close(self, step: Step) -> None:
         bit = self._bits[id(step)]
         self._free.append(bit)  # every configuration that gets past this answer has cleared it
         if step.gives is not None:
             self._movers = [mover for mover in self._movers if mover.step is not step]
-        else:
-            table, value = (self._readers, step.need) if step.avoid is None else (self._avoiders, step.avoid)
-            assert value is not None
-            table[value] &= ~bit
-            if not table[value]:
-                del table[value]
+        elif step.avoid is not None:
+            self._avoiders = _toggled(self._avoiders, step.avoid, bit)
+        elif step.need is not None:
+            self._readers = _toggled(self._readers, step.need, bit)
 
 
-def search(steps: Sequence[Step], deadline: float, limit: int = MAX_CONFIGURATIONS) -> Found:
+def _toggled(table: dict[int, int], value: int, bit: int) -> dict[int, int]:
+    """A copy of the open steps by value, with one of them added or removed."""
+    table = table.copy()
+    if bits := table.pop(value, 0) ^ bit:
+        table[value] = bits
+    return table
+
+
+def search(steps: Sequence[Step], deadline: float, limit: int | None = None) -> Found:
     """Whether the steps on one key have a linearization.
 
     Args:
         steps: having passed :func:`without_unobserved`, or not: that only costs time.
         deadline: of ``time.monotonic()``.
-        limit: configurations to remember before giving up.
+        limit: configurations to remember before giving up; by default, as many as the memory holds.
     """
     timeline = _Timeline(steps)
     total = len(timeline)
+    room = most_bytes() if limit is None else limit * CONFIGURATION_BYTES
     seen: dict[tuple[int, int, int], list[int]] = {}
     expanded = 0
     stack: list[tuple[int, int, int]] = [(0, NIL, 0)]
@@ -188,7 +186,7 @@ def search(steps: Sequence[Step], deadline: float, limit: int = MAX_CONFIGURATIO
     while stack:
         index, value, done = stack.pop()
         while index < total:
-            moment = moments[index] if index < len(moments) else timeline.moment(index)
+            moment = moments[index] if index < len(moments) else timeline.extend()
             done |= moment.readers.get(value, 0)
             if moment.avoiders:
                 for avoided, bits in moment.avoiders.items():
@@ -213,9 +211,9 @@ def search(steps: Sequence[Step], deadline: float, limit: int = MAX_CONFIGURATIO
             furthest = index
         if expanded % _CLOCK_EVERY == 0:
             if monotonic() > deadline:
-                return Found("unknown", why="out of time", configurations=expanded)
-            if expanded + len(stack) > limit:
-                return Found("unknown", why="out of memory", configurations=expanded)
+                return Found("unknown", why=OUT_OF_TIME, configurations=expanded)
+            if (expanded + len(stack)) * CONFIGURATION_BYTES > room:
+                return Found("unknown", why=OUT_OF_MEMORY, configurations=expanded)
         _push(stack, moment, index, value, done)
     return Found("invalid", stuck=timeline.answers[furthest], configurations=expanded)
 
@@ -227,8 +225,14 @@ def _push(stack: list[tuple[int, int, int]], moment: _Moment, index: int, value:
     tried: set[tuple[int | None, int]] = set()
     later: list[tuple[int, int, int]] = []
     first: list[tuple[int, int, int]] = []
+    silent = 0
+    for mover in moment.movers:
+        if mover.needed_until < index and mover.need is None and not mover.step.optional:
+            silent |= mover.bit
     for mover in moment.movers:
         if done & mover.bit:
+            continue
+        if mover.needed_until < index and (mover.step.optional or (mover.bit & silent and mover.step is not target)):
             continue
         need, gives = mover.need, mover.gives
         if need is not None and need != value:
@@ -237,7 +241,7 @@ def _push(stack: list[tuple[int, int, int]], moment: _Moment, index: int, value:
         if kind in tried:
             continue
         tried.add(kind)
-        after = (index, gives, done | mover.bit | (moment.silent if need is None else 0))
+        after = (index, gives, done | mover.bit | (silent if need is None else 0))
         if mover.step is target or (wanted is not None and gives == wanted):
             first.append(after)
         else:
