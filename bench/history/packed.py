@@ -16,7 +16,7 @@ from __future__ import annotations
 
 from abc import abstractmethod
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from itertools import pairwise
 from typing import Any, Final, overload
 
@@ -41,6 +41,7 @@ class Packed(Sequence[Operation]):
 
     Attributes:
         things: the keys and values, by their codes.
+        client: the process of each in the source; None if all have kept theirs.
     """
 
     process: IntColumn
@@ -49,6 +50,7 @@ class Packed(Sequence[Operation]):
     outcome: IntColumn
     line: IntColumn
     things: list[Any]
+    client: IntColumn | None = field(default=None, kw_only=True)
 
     def __len__(self) -> int:
         return len(self.process)
@@ -68,13 +70,14 @@ class Packed(Sequence[Operation]):
 
     def take(self, rows: IntColumn) -> list[Operation]:
         """The operations in these rows."""
-        columns = (self.process, self.invoked, self.completed, self.outcome, self.line)
+        clients = self.process if self.client is None else self.client
+        columns = (self.process, clients, self.invoked, self.completed, self.outcome, self.line)
         return [
             Operation(
                 process=process, function=function, key=key, argument=argument, result=result, invoked=invoked,
-                completed=completed, outcome=outcome, line=line,
+                completed=completed, outcome=outcome, line=line, client=None if client == process else client,
             )
-            for process, invoked, completed, outcome, line, function, key, argument, result in zip(
+            for process, client, invoked, completed, outcome, line, function, key, argument, result in zip(
                 *(column[rows].tolist() for column in columns), *self._contents(rows), strict=True
             )
         ]  # fmt: skip

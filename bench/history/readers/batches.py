@@ -34,6 +34,12 @@ class Irregular(Exception):
     """The general reader has to read this file. It accepts more, and says what is wrong with the rest."""
 
 
+def require(condition: Any) -> None:
+    """Leave the file to the general reader unless this holds, for all elements if it is a column."""
+    if not np.all(condition):
+        raise Irregular
+
+
 def batches(
     source: Source, format: str, event: type[Any], words: tuple[str, ...]
 ) -> Iterator[tuple[list[Any], IntColumn]]:

@@ -1,4 +1,4 @@
-"""The fast reader for Jepsen histories of registers and of transactions, which reads lines directly into columns.
+"""The fast reader for long histories of registers and of transactions, which reads lines directly into columns.
 
 It yields exactly the operations that the general readers yield, or nothing. It never refuses or reorders a file, and
 leaves any file that needs an error or a note to them.
@@ -9,6 +9,13 @@ A ``jsonl`` or ``edn`` file is read this way if all of the following hold:
   ``time``, ``index``, ``error`` and ``exception``. Processes are numbers, apart from the nemesis.
 - Its functions are ``read``, ``write`` and ``cas``, or transactions of ``r``, ``w`` and ``append``.
 - Apart from nil, its values are all integers or all strings, and so are its keys.
+
+So is a table of operations in UTF-8, if all of the following hold:
+
+- Its first line names the client, the function, the value, the start and the end, and at most a key and a status too.
+- It has no quotes, spaces, comments or blank lines, and its times are plain numbers.
+- Its functions are ``read`` and ``write``, and its values and keys are as above.
+- A client has one operation open at a time, apart from those without an answer.
 """
 
 from __future__ import annotations
@@ -29,12 +36,12 @@ from .. import transactions
 from ..history import CAS, FAIL, FUNCTIONS, INFO, NEVER, OK, READ, WRITE, IntColumn
 from ..operations import MISSING
 from ..packed import NONE, STEPS, UNTOLD, Packed, PackedRegisters, PackedTransactions
-from .batches import Irregular, batches
+from .batches import Irregular, batches, require
 from .events import LARGEST, OUTCOME
 from .recording import note_span
 from .source import Source
 
-FORMATS: Final = ("jsonl", "edn")
+FORMATS: Final = ("jsonl", "edn", "operations")
 _INVOKE: Final = 3
 _TYPES: Final = OUTCOME | {"invoke": _INVOKE}
 _FUNCTIONS: Final = {None: -1} | {name: number for number, name in enumerate(FUNCTIONS)}
@@ -66,7 +73,7 @@ class _OfTransaction(_Event, gc=False):
 
 def read(source: Source, format: str) -> tuple[Packed, bool] | None:
     """The operations and whether they have times; None if the general reader has to read the file."""
-    for reader in (_registers, _transactions):
+    for reader in (_table,) if format == "operations" else (_registers, _transactions):
         try:
             return reader(source, format)
         except (Irregular, struct.error):  # the latter: a number does not fit into its column
@@ -74,10 +81,10 @@ def read(source: Source, format: str) -> tuple[Packed, bool] | None:
     return None
 
 
-def _require(condition: Any) -> None:
-    """Leave the file to the general reader unless this holds, for all elements if it is a column."""
-    if not np.all(condition):
-        raise Irregular
+def _table(source: Source, _: str) -> tuple[Packed, bool]:
+    from . import packed_table  # only a table has to wait for the import of Arrow's readers
+
+    return packed_table.read(source)
 
 
 class _Calls(NamedTuple):
@@ -120,26 +127,26 @@ class _Events:
             try:
                 self.add(name, "q", marks)
             except struct.error:
-                _require(marks.count(None) == len(marks))
+                require(marks.count(None) == len(marks))
 
     def calls(self, source: Source) -> _Calls:
         """What :class:`.recording.Recording` and :class:`.events.Paired` do, where lines are in order as they are."""
         kind, process, time, index = map(self.pop, ("type", "process", "time", "index"))
         total = len(kind)
-        _require(total and len(time) in (0, total) and len(index) in (0, total))
-        _require(index[1:] > index[:-1] if len(index) else time[1:] >= time[:-1])
-        _require((process >= 0) & (process < LARGEST))
-        _require((time >= 0) & (time < LARGEST // (source.unit or 1)))
+        require(total and len(time) in (0, total) and len(index) in (0, total))
+        require(index[1:] > index[:-1] if len(index) else time[1:] >= time[:-1])
+        require((process >= 0) & (process < LARGEST))
+        require((time >= 0) & (time < LARGEST // (source.unit or 1)))
         del index
         # A process invokes first and after an ok or a fail, and nowhere else. After an info it does nothing.
         order = np.argsort(process.astype(np.uint16) if process.max() < 1 << 16 else process, kind="stable")
         same, kinds = np.diff(process[order]) == 0, kind[order]
         begins = kinds == _INVOKE
-        _require(begins[0] and np.array_equal(~begins[1:], same & begins[:-1]))
-        _require(~same | (kinds[:-1] != INFO))
+        require(begins[0] and np.array_equal(~begins[1:], same & begins[:-1]))
+        require(~same | (kinds[:-1] != INFO))
         instants = np.arange(total)
         if len(time):
-            _require(~same | (np.diff(time[order]) >= 0))
+            require(~same | (np.diff(time[order]) >= 0))
             self._span = int(time.min()), int(time.max()), total
             # Each is later than the one before: max(time, last + 1).
             instants += np.maximum.accumulate(time * (source.unit or 1) - instants)
@@ -167,13 +174,13 @@ def _texts(things: list[Any], *groups: Iterable[IntColumn]) -> NDArray[np.bool_]
     """Which things are strings. The codes of each group must stand for one type, as :mod:`.types` wants to see."""
     texts = np.fromiter([type(each) is str for each in things], np.bool_, len(things))
     numbers = [each for each in things if type(each) is int]
-    _require(min(numbers, default=0) > -LARGEST and max(numbers, default=0) < LARGEST)  # EDN limits the digits
+    require(min(numbers, default=0) > -LARGEST and max(numbers, default=0) < LARGEST)  # EDN limits the digits
     if numbers and texts.any():
         for group in groups:
             used = np.zeros(len(things), np.bool_)
             for codes in group:
                 used[codes[codes > UNTOLD]] = True
-            _require(not texts[used].any() or texts[used].all())
+            require(not texts[used].any() or texts[used].all())
     return texts
 
 
@@ -188,7 +195,7 @@ def _registers(source: Source, format: str) -> tuple[Packed, bool]:
     asked, told, columns = found.calls(source)
     outcome, functions = columns["outcome"], found.pop("function")
     function, key = functions[asked], found.pop("key")[asked]
-    _require((function >= 0) & ((told < 0) | (functions[told] < 0) | (functions[told] == function)))
+    require((function >= 0) & ((told < 0) | (functions[told] < 0) | (functions[told] == function)))
     reads, swaps = function == READ, function == CAS
     values = [found.pop(name) for name in ("shape", "a", "b", "c")]
     shape, a, b, c = (each[asked] for each in values)
@@ -197,17 +204,17 @@ def _registers(source: Source, format: str) -> tuple[Packed, bool]:
     single = told_shape == _SINGLE
     repeats = (told_shape == shape) & (told_a == a) & (told_b == b) & (told_c == c)
     answered = outcome == OK
-    _require(~answered | reads | single | repeats)
+    require(~answered | reads | single | repeats)
     seen = np.where(single, told_a, told_b)
     if np.array_equal(shape, np.where(swaps, _PAIR, _SINGLE)):
-        _require(~(answered & reads) | single)
+        require(~(answered & reads) | single)
     else:  # every value is [key value], which a read of [key nil] shows: see .lifted
-        _require((shape == np.where(swaps, _NESTED, _PAIR)) & (key == NONE) & (a != NONE))
-        _require((reads & (b == NONE)).any())
-        _require(~(answered & reads) | (single & (told_a <= UNTOLD)) | ((told_shape == _PAIR) & (told_a == a)))
+        require((shape == np.where(swaps, _NESTED, _PAIR)) & (key == NONE) & (a != NONE))
+        require((reads & (b == NONE)).any())
+        require(~(answered & reads) | (single & (told_a <= UNTOLD)) | ((told_shape == _PAIR) & (told_a == a)))
         key, a, b = a, b, c
     argument, expected = np.where(swaps, b, a), np.where(swaps, a, NONE)
-    _require((function != WRITE) | (argument != NONE))
+    require((function != WRITE) | (argument != NONE))
     # An answer that only repeats the argument is no result, nor is the reason why a compare-and-set failed.
     says_more = single & ~repeats & (seen > UNTOLD)
     result = np.where(answered & (reads | says_more), seen, UNTOLD)
@@ -242,7 +249,7 @@ def _transactions(source: Source, format: str) -> tuple[Packed, bool]:
     found = _Events()
     for events, lines in batches(source, format, _OfTransaction, ("txn", *STEPS)):
         found.note(events, lines)
-        _require(all(each.type in ("fail", "info") for each in events if each.value is None))
+        require(all(each.type in ("fail", "info") for each in events if each.value is None))
         values = [each.value or () for each in events]
         steps = list(chain.from_iterable(values))
         seen = [each[2] for each in steps]
@@ -255,7 +262,7 @@ def _transactions(source: Source, format: str) -> tuple[Packed, bool]:
     source.release()
     asked, told, columns = found.calls(source)
     kind, key, value, elements = map(found.pop, ("kind", "key", "value", "elements"))
-    _require((kind == transactions.READ) | (value > UNTOLD))
+    require((kind == transactions.READ) | (value > UNTOLD))
     _texts(columns["things"], [key], [value, elements])
     value[value == UNTOLD] = transactions.LIST
     first, offset = (np.concatenate(([0], np.cumsum(found.pop(name)))) for name in ("count", "length"))

@@ -20,7 +20,8 @@ from .types import NOTHING
 
 _NUMBER: Final = re.compile(r"-?(?:0|[1-9]\d{0,17})")
 _BROKEN: Final = re.compile(r"#(?:DIV/0!|NAME\?|NULL!|NUM!|REF!|VALUE!|N/A)")
-_NOTHING: Final = NOTHING | {"", "n/a", "N/A", "NA", "none", "NIL", "NaN", "nan"}
+EMPTY: Final = NOTHING | {"", "n/a", "N/A", "NA", "none", "NIL", "NaN", "nan"}
+"""The cells that hold no value."""
 _COMMAS: Final = "commas in its times are taken as decimal commas; if they separate thousands, take them out"
 _UNCUT: Final = "write decimals with a point, or ';' between the cells"
 _WHOLE: Final = re.compile(r"\d+|.*\d:\d\d:\d\d")
@@ -29,7 +30,7 @@ _FRACTION: Final = re.compile(r"\d+(?:Z|[+-]\d\d:?\d\d)?")
 
 def is_table(head: str) -> bool:
     """Whether text that begins so is a table of operations or events."""
-    return _header(Sheet(head)) is not None
+    return header_of(Sheet(head)) is not None
 
 
 def lacking(head: str) -> tuple[int, str] | None:
@@ -50,7 +51,7 @@ def rows(source: Source) -> tuple[list[str], Iterator[tuple[int, dict[str, Any]]
         UsageError: there is no header that names what was done and when.
     """
     text = Sheet(source.text)
-    found = _header(text)
+    found = header_of(text)
     if found is None:
         source.refuse(1, "no header names the columns: client,op,key,value,start_ms,end_ms,status for example")
     _, header, separator = found
@@ -88,7 +89,7 @@ def _joined(cells: list[str], header: list[str], timed: set[str]) -> list[str] |
         if not left:
             return None
         cell = left.pop(0)
-        if name in timed and cell not in _NOTHING:
+        if name in timed and cell not in EMPTY:
             if not (left and _WHOLE.fullmatch(cell) and _FRACTION.fullmatch(left[0])):
                 return None
             cell += f".{left.pop(0)}"
@@ -132,7 +133,7 @@ def _rows(
         yield number, named
 
 
-def _header(text: Sheet) -> tuple[int, list[str], str] | None:
+def header_of(text: Sheet) -> tuple[int, list[str], str] | None:
     """(line, names, separator) of the first line that names a function and a time, or the type of events."""
     for number, cells, separator in text.headers():
         roles = {role for role, _ in names.roles(cells).values()}
@@ -145,7 +146,7 @@ def _header(text: Sheet) -> tuple[int, list[str], str] | None:
 
 def _time(source: Source, line: int, cell: str, separator: str, usual: Callable[[], str]) -> int | float | str | None:
     """``usual`` gives the decimal mark of the other times, which decides what ``1,250`` is."""
-    if cell in _NOTHING:
+    if cell in EMPTY:
         return None
     mark = "" if cell.removeprefix("-").isdecimal() else marks_of(cell)
     if len(mark) > 1:
@@ -160,7 +161,7 @@ def _time(source: Source, line: int, cell: str, separator: str, usual: Callable[
 
 
 def _value(cell: str) -> Any:
-    if cell in _NOTHING:
+    if cell in EMPTY:
         return None
     if _NUMBER.fullmatch(cell):
         return int(cell)
