@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
+from operator import attrgetter
 from typing import Any, get_type_hints
 
 import msgspec
@@ -13,15 +14,8 @@ MAX_FRAME = 16 * 2**20
 _FRAME = 12
 _NUMBER = 5
 
-_sizers: dict[type, Callable[[Any], int]] = {
-    int: lambda value: _NUMBER,
-    float: lambda value: 9,
-    bool: lambda value: 1,
-    type(None): lambda value: 1,
-    bytes: lambda value: len(value) + 2,
-    str: lambda value: len(value) + 1,
-    frozenset: lambda value: 3 + sum([size_of(item) for item in value]),
-}
+_CONSTANT: dict[type, int] = {int: _NUMBER, float: 9, bool: 1, type(None): 1}
+Sizer = Callable[[Any], int]
 
 
 def size_of(value: Any) -> int:
@@ -30,36 +24,52 @@ def size_of(value: Any) -> int:
     >>> size_of(b"12345678")
     10
     """
-    sizer = _sizers.get(type(value))
-    return _learn(type(value))(value) if sizer is None else sizer(value)
+    return _sizers[type(value)](value)
+
+
+def _sum(values: Iterable[Any], total: int) -> int:
+    """The simulator weighs every message, so the most common parts are measured here without a further call."""
+    for value in values:
+        kind = type(value)
+        if kind in _CONSTANT:
+            total += _CONSTANT[kind]
+        elif kind is str:
+            total += len(value) + 1
+        elif kind is bytes:
+            total += len(value) + 2
+        else:
+            total += _sizers[kind](value)
+    return total
 
 
 def _size_of_tuple(value: tuple[Any, ...]) -> int:
     """The size of a long tuple, from four items: entries of a message are alike, and this runs once per message."""
     count = len(value)
     if count <= 4:
-        return 3 + sum([size_of(item) for item in value]) if value else 1
-    some = size_of(value[0]) + size_of(value[count // 3]) + size_of(value[2 * count // 3]) + size_of(value[-1])
-    return 3 + some * count // 4
+        return _sum(value, 3) if value else 1
+    return 3 + _sum((value[0], value[count // 3], value[2 * count // 3], value[-1]), 0) * count // 4
 
 
-_sizers[tuple] = _size_of_tuple
-
-
-def _learn(kind: type) -> Callable[[Any], int]:
+def _learn(kind: type) -> Sizer:
     """A sizer for one type of message: constant parts are added up once, the others are measured for each message."""
+    if kind in (*_CONSTANT, str, bytes):
+        return lambda value: _sum((value,), 0)
     if not issubclass(kind, msgspec.Struct):
-        _sizers[kind] = lambda value: _NUMBER  # enumerations and the like
-        return _sizers[kind]
+        return lambda value: _NUMBER  # enumerations and the like
     hints = get_type_hints(kind)
-    fixed, varying = _FRAME, []
-    for name in kind.__struct_fields__:
-        if hints[name] in (int, float, bool):
-            fixed += _NUMBER
-        else:
-            varying.append(name)
+    varying = [name for name in kind.__struct_fields__ if hints[name] not in (int, float, bool)]
+    fixed = _FRAME + _NUMBER * (len(kind.__struct_fields__) - len(varying))
     if not varying:
-        _sizers[kind] = lambda value: fixed
-    else:
-        _sizers[kind] = lambda value: fixed + sum([size_of(getattr(value, name)) for name in varying])
-    return _sizers[kind]
+        return lambda value: fixed
+    fields = attrgetter(*varying)
+    if len(varying) == 1:
+        return lambda value: _sum((fields(value),), fixed)
+    return lambda value: _sum(fields(value), fixed)
+
+
+class _Sizers(dict[type, Sizer]):
+    def __missing__(self, kind: type) -> Sizer:
+        return self.setdefault(kind, _learn(kind))
+
+
+_sizers = _Sizers({tuple: _size_of_tuple, frozenset: lambda value: _sum(value, 3)})

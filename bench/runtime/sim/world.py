@@ -91,8 +91,6 @@ class World(Effects):
         heap, pop, after_turn = self._heap, heappop, self.after_turn
         heappush(heap, (until, NEVER, STOP, None, None, None))  # after all else at that time
         tracing, observing = self.trace is not None, self.observing
-        per_message, well = self._per_message, 0.0 if self._per_byte else 1.0  # no machine has the speed 0
-        alone = self._wakeup + per_message
         while not self.stopped:
             time, sequence, code, machine, a, b = pop(heap)
             self.now = time
@@ -173,18 +171,7 @@ class World(Effects):
                 else:
                     return
                 continue
-            if machine.slow == well and not (engine.at_end or machine.stall):
-                # _finish(), for one turn at a node that is well
-                if engine.sends or engine.outs:
-                    leave = machine.busy_until = time + (alone + len(engine.sends) * per_message)
-                    self._release(machine, engine, leave)
-                else:
-                    leave = machine.busy_until = time + alone
-                machine.worked += leave - time
-                if engine.unsynced_turn > engine.synced_turn and not machine.syncing:
-                    self._sync(machine, leave)
-            else:
-                self._finish(machine, 1)
+            self._finish(machine, 1)
 
     def dismantle(self) -> None:
         """Break the cycles that hold a world that is over, which is cheaper than to let the collector find them."""
@@ -282,9 +269,11 @@ class World(Effects):
 
     def _done_at(self, machine: Machine, work: int, sends: Sequence[tuple[str, Any]]) -> int:
         """When the machine's CPU will have finished its present batch, ``work`` ns more, and these sends."""
-        cost = work + len(sends) * self._per_message
-        if self._per_byte and sends:
-            cost += int(self._per_byte * self.weigh(machine, sends))
+        cost = work
+        if sends:
+            cost += len(sends) * self._per_message
+            if self._per_byte:
+                cost += int(self._per_byte * self.weigh(machine, sends))
         if machine.slow != 1.0:
             cost = int(cost * machine.slow)
         machine.worked += cost
