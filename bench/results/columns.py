@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import functools
-from collections.abc import Iterable
+from collections.abc import Iterable, KeysView
 from typing import Any
 
 from ..assessment import held_up
@@ -126,10 +126,15 @@ _TRUTH = ("leader_hit", "overloaded", "harness_bound", *CENSORED.values())
 
 
 @functools.cache
+def flat_names() -> KeysView[str]:
+    """The columns of :func:`flat`, which are the same for every trial."""
+    return flat(failed(Trial(protocol=""), "", {})).keys()
+
+
+@functools.cache
 def metrics() -> tuple[str, ...]:
     """Columns of figures: what trials can be compared by."""
-    columns = flat(failed(Trial(protocol=""), "", {}))
-    return tuple(name for name in columns if name not in (*_TEXT, *_TRUTH, "seed"))
+    return tuple(name for name in flat_names() if name not in (*_TEXT, *_TRUTH, "seed"))
 
 
 @functools.cache

@@ -11,7 +11,7 @@ from ..errors import unknown_name
 from ..metrics.catalog import CENSORED, LATENCIES, METRICS, OPTIONAL, metric_of
 from ..trial import Result
 from . import fault_phases, latencies
-from .columns import extra, flat
+from .columns import all_columns, extra, flat, flat_names
 from .own import is_own, own_is_maximised
 
 Figure = str | Callable[[Result], float | None]
@@ -38,7 +38,7 @@ def figure_of(result: Result, figure: Figure, *, optional: bool = False) -> floa
         return result.figures.get(figure, math.nan)
     columns = _columns_with(figure, result)
     if figure not in columns and figure not in OPTIONAL and "." not in figure and not optional:
-        raise unknown_name("figure", figure, columns)
+        raise unknown_name("figure", figure, all_columns(result))
     value = columns.get(figure)
     if figure in CENSORED and columns.get(CENSORED[figure]):
         return math.inf
@@ -51,9 +51,9 @@ def figure_of(result: Result, figure: Figure, *, optional: bool = False) -> floa
 
 
 def _columns_with(figure: str, result: Result) -> dict[str, Any]:
-    """The columns of a trial. A report reads throughput and latency many times per trial, so these come alone."""
+    """A few columns of a trial, with this one among them if it has it. A report reads many figures of every trial."""
     if figure == "throughput_ops_s":
         return {figure: result.throughput_ops_s}
     if figure in LATENCIES:
         return {figure: latencies.value(result, figure)}
-    return {**extra(result), **flat(result)}
+    return flat(result) if figure in flat_names() else extra(result)

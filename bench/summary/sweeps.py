@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+import weakref
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
@@ -263,8 +264,20 @@ class Summary:
         return self.outcome == Outcome.MET
 
 
+_SUMMARIES: dict[int, Summary] = {}
+"""By the ``id`` of each result that is still in use."""
+
+
 def summarize(result: SweepResult) -> Summary:
     """Return the summary of a sweep, whether or not it has a script."""
+    # Every part of a report asks for it. A result never changes, and its hash would go through all its trials.
+    if id(result) not in _SUMMARIES:
+        _SUMMARIES[id(result)] = _summary_of(result)
+        weakref.finalize(result, _SUMMARIES.pop, id(result))
+    return _SUMMARIES[id(result)]
+
+
+def _summary_of(result: SweepResult) -> Summary:
     description, groups = result.description, groups_of(result)
     trials = [each for group in groups for each in group.trials]
     script_metric = [description.metric] * (not description.command and description.metric != OUTAGE)

@@ -14,8 +14,6 @@ from time import monotonic
 
 import numpy as np
 from numpy.typing import NDArray
-from scipy.sparse import csr_matrix
-from scipy.sparse.csgraph import connected_components
 
 from .sessions import Ints, Sessions
 
@@ -34,6 +32,9 @@ class OutOfTime(Exception):
 
 def components(size: int, source: Ints, target: Ints) -> Ints:
     """The strongly connected component of each node."""
+    from scipy.sparse import csr_matrix  # every trial imports this module, and few need SciPy
+    from scipy.sparse.csgraph import connected_components
+
     graph = csr_matrix((np.ones(len(source), np.int8), (source, target)), shape=(size, size))
     return np.asarray(connected_components(graph, directed=True, connection="strong")[1], np.int64)
 

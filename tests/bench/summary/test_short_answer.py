@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import weakref
 from typing import Any
 
 import pytest
@@ -108,3 +109,11 @@ def test_lost_throughput_is_not_shown_for_a_recovery_under_a_lasting_fault(fault
     trial = bench.run_trial("raft", rate=100, latency="1ms", duration=1.6, fault=fault, clients=4, invariants=False)
     closed = replace(trial.result, fault_phases=replace(trial.result.fault_phases, throughput_loss=0.2))
     assert ("throughput_loss" in [each.name for each in measures_of([Group({}, "sim", (closed,))])]) == shown
+
+
+def test_a_summary_is_made_once_and_ends_with_its_result() -> None:
+    result = by_nodes(cell(0.1), cell(0.5))
+    kept = weakref.ref(summarize(result))
+    assert summarize(result) is kept()
+    del result
+    assert kept() is None
