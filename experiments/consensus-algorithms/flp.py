@@ -61,7 +61,7 @@ class Adaptive(Scheduler):
 
     def send_with_care(self, link: Link, source: str, message: Any, leave: int) -> None:
         """All but granted votes go through as fast as the link lets them."""
-        (at,) = link.arrivals(leave, 0)
+        (at,) = link.arrivals(leave)
         if type(message) is Vote and message.granted and not message.pre:
             self.held += 1
             self.at(at, lambda: self._hold(link, source, message, at))
@@ -87,7 +87,7 @@ class Oblivious(Scheduler):
 
     def send_with_care(self, link: Link, source: str, message: Any, leave: int) -> None:
         """A delay by lot."""
-        (at,) = link.arrivals(leave, 0)
+        (at,) = link.arrivals(leave)
         delay = link.rng.choice(self.dealt)
         self.delays.append(delay)
         self.deliver(link, source, message, at + delay)
