@@ -54,7 +54,7 @@ def test_a_killed_leader_is_restarted_by_ray_and_reads_its_disk(ray_session: Ray
         )
 
     # A process takes a second or two to start. A closed loop would compete with it, and so do the other long tests.
-    gentle = trial(faults=faults, duration=amount(24_000 * MS, 3), workload=Workload(clients=4, rate=50.0))
+    gentle = trial(faults=faults, duration=amount(24_000 * MS, 2), workload=Workload(clients=4, rate=50.0))
     result, record = run_trial(gentle, session=ray_session, progress=look)
     look("")
     assert result.trial == "complete", result.void_reason
