@@ -151,10 +151,10 @@ class Share(Number):
 
 
 class Speed(Number):
-    """A multiple of the usual speed, with or without an ``x``."""
+    """A speed as a factor, with or without an ``x``."""
 
     metavar = "SPEED"
-    takes = "a multiple of the usual speed, such as 2x or 0.25x"
+    takes = "a factor, such as 2x or 0.25x"
 
     def _parsed(self, text: str, name: str) -> float:
         return float(text.strip().removesuffix("x"))

@@ -13,7 +13,7 @@ from .clock import EPOCH
 from .machine import EXPIRE, Machine
 
 if TYPE_CHECKING:
-    from .services import Services
+    from .wires import Wires
 
 
 class SimEngine(Engine):
@@ -22,7 +22,7 @@ class SimEngine(Engine):
     __slots__ = ()
 
     host: Machine
-    world: Services
+    world: Wires
 
     def wall(self) -> int:
         """See :class:`Context`."""

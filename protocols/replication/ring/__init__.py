@@ -24,7 +24,7 @@ def stated(config: ServerConfig) -> tuple[str, ...]:
         return ()
     return (
         f"Each replica waits out a stated service time of {config.work_s * 1e3:g} ms per request, one at a time "
-        f"(work_s), which limits it to {1 / config.work_s:g} requests per second at the usual speed of a CPU.",
+        f"(work_s), which limits it to {1 / config.work_s:g} requests per second on a CPU of the speed 1x.",
     )
 
 
