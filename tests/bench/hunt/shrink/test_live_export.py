@@ -19,13 +19,16 @@ from bench.trial import Result, Trial
 from bench.workload.spec import Workload
 
 MS = 1_000_000
-TRIES = 4
-"""Live seeds: about four in five of these runs fail."""
+TRIES = 8
+"""Live seeds. Nearly every one of these runs fails."""
 
 
 def stale_reads(seed: int) -> Trial:
     """A leader that answers reads by itself is cut off together with some clients, again and again."""
-    cuts = [Partition(at=at * MS, shape="isolate", target="leader", length=700 * MS) for at in (300, 1300, 2300)]
+    cuts = [
+        Partition(at=at * MS, shape="isolate", target="leader", length=700 * MS, clients="random")
+        for at in (300, 1300, 2300)
+    ]
     return Trial(
         protocol="raft",
         mutant="stale-read-by-deposed-leader",
