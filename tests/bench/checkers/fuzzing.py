@@ -68,12 +68,18 @@ def registers(seed: int, counts: Counter[str]) -> str | None:
     if not expected and brute_force.linearizable(history.take(np.array(verdict.rows))):
         return f"seed {seed}: the rows {verdict.rows} are no violation"
     doubtful = set(undecided(history).tolist())
-    for key, steps in steps_by_key(history).items():
+    by_key = steps_by_key(history)
+    for key, steps in by_key.items():
         useful = without_unobserved(steps)
         unique = values_are_unique(useful)
         counts[f"{'unique' if unique else 'repeated'} {expected}"] += 1
-        if unique and (key in doubtful) != (find_flaw(useful) is not None):
-            return f"seed {seed}: key {key} is {'' if key in doubtful else 'not '}doubtful, and that is wrong"
+        if not unique or (key in doubtful) == (find_flaw(useful) is not None):
+            continue
+        # The columns keep an unanswered operation whose value another key needs. That history is invalid anyway.
+        needed_elsewhere = {step.need for other in by_key.keys() - {key} for step in by_key[other]}
+        if key in doubtful and not expected and any(step.optional and step.gives in needed_elsewhere for step in steps):
+            continue
+        return f"seed {seed}: key {key} is {'' if key in doubtful else 'not '}doubtful, and that is wrong"
     return None
 
 

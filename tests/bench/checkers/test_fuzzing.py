@@ -26,6 +26,13 @@ def test_columnar_registers() -> None:
     ), counts
 
 
+def test_a_value_that_only_another_key_may_have_is_a_violation() -> None:
+    """In this history, a compare-and-set finds the value of an unanswered one on another key."""
+    counts: Counter[str] = Counter()
+    assert registers(7313622, counts) is None
+    assert counts == {"unique False": 2}
+
+
 @pytest.mark.parametrize("name", CASES)
 def test_objects(name: str) -> None:
     count = histories(1200)
