@@ -34,6 +34,7 @@ _PYTHON = Page(
         "bench.sweep.findings": "Value contenders",
         "bench.tune": "Study Real Whole Choice Searched Objective Constraint Default main",
         "bench.checkers.object.models": "custom",
+        "bench.durations": "FromFile read_durations",
         "bench.stats": "interval",
         "bench.theory.pbs": "Wars predict",
         "bench.theory.queueing": "response_s",
@@ -96,8 +97,8 @@ _PROTOCOLS = Page(
 _ANSWERS = Page(
     "Answers, and declaring a question",
     {
-        "bench.advisor.questions": "Answer Question Decision Choice Comparison Configuration Metric number averaged "
-        "Trials Distribution Links",
+        "bench.advisor.questions": "Answer Question Decision Judgement Risk Choice Comparison Configuration Metric "
+        "number averaged Trials Distribution Links",
         "bench.advisor.questions.inputs": "duration durations count size share frequency choice flag network",
         "bench.advisor.questions.plots": "Curve over_setting",
         "bench.advisor.review.findings": "Review Finding",
