@@ -26,7 +26,12 @@ KNOWN: dict[str, Callable[..., Any]] = {}
 CHOSEN_BY: dict[object, Source] = {}
 """The script that last gave a user's function to its sweep or study. It may have configured the function's module."""
 CACHED = type(functools.cache(len))
-INCIDENTAL = {"__module__", "__name__", "__file__", "__doc__", "__firstlineno__", "__slotnames__", "_abc_impl"}
+INCIDENTAL = {
+    "__module__", "__name__", "__file__", "__doc__", "__firstlineno__", "__slotnames__", "__annotations_cache__",
+    "_abc_impl",
+}  # fmt: skip
+GLOBAL_LOADS = ("LOAD_GLOBAL", "LOAD_NAME", "LOAD_FROM_DICT_OR_GLOBALS")
+"""The instructions that may read a global. The annotations of a class use the last."""
 GUARDS = {"ImportError", "ModuleNotFoundError"}
 
 
@@ -153,13 +158,15 @@ def _codes(code: CodeType) -> Iterator[CodeType]:
 
 def _globals(function: FunctionType) -> dict[str, Any]:
     steps = (step for code in _codes(function.__code__) for step in dis.get_instructions(code))
-    names = {step.argval for step in steps if step.opname in ("LOAD_GLOBAL", "LOAD_NAME")} - INCIDENTAL
+    names = {step.argval for step in steps if step.opname in GLOBAL_LOADS} - INCIDENTAL
     return {name: function.__globals__[name] for name in sorted(names) if name in function.__globals__}
 
 
 def _captured(function: FunctionType) -> list[Any]:
     found = []
-    for cell in function.__closure__ or ():
+    for name, cell in zip(function.__code__.co_freevars, function.__closure__ or (), strict=True):
+        if name == "__classdict__":
+            continue  # the annotations of a class capture its whole namespace, with the number of its first line
         with suppress(ValueError):  # not assigned yet
             found.append(cell.cell_contents)
     return found

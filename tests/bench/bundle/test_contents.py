@@ -136,3 +136,14 @@ def test_workers_run_a_script_whose_functions_are_not_enough(project: Path, addi
         script.write("if __name__ == '__main__':\n    import bench\n")
         script.write("    print(list(bench.run_sweep(sweep, {'nodes': [3]}, seeds=4, jobs=2).frame()['scaled']))\n")
     assert python("project/script.py") == str([106.0] * 4)
+
+
+def test_the_name_of_a_function_follows_the_annotations_of_its_class_and_not_their_line() -> None:
+    def name(program: str) -> str:
+        cell: dict = {"__name__": "cell"}
+        exec(compile(program, "<cell>", "exec", dont_inherit=True), cell)
+        return name_of(cell["function"])
+
+    program = "class Unit: size = 1\nclass Price:\n    unit: Unit\nfunction = lambda: Price\n"
+    assert name(program) == name(f"\n{program}") == name(f"{program}Price.__annotations__")
+    assert name(program) != name(program.replace("= 1", "= 2"))
