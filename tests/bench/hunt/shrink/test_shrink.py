@@ -130,7 +130,7 @@ def test_a_failure_that_is_a_matter_of_time_shrinks_as_a_trial() -> None:
 @pytest.mark.long
 def test_what_is_kept_fails_by_itself_where_a_write_was_denied_after_it_was_read() -> None:
     """Only then has nobody written what was read: the schedule must not end with the read."""
-    trial = torture("raft", 1, "expired-command-tried-anew", duration=400 * MS, extremes=())
+    trial = torture("raft", 14, "expired-command-tried-anew", duration=400 * MS, extremes=())
     before = recorded(trial, "linearizable")
     assert "saw a value that nobody wrote" in before.verdict.reason, "the seed went stale"
     ticks = iter(range(10_000))
