@@ -119,7 +119,8 @@ def test_a_user_asks_stops_and_finds_runs(tmp_path: Path, width: int) -> None:
 
         tab.follow("header a[href='/#runs']")
         assert len(shown(tab, ".runs tbody tr")) == 3
-        assert tab.run("Math.max(...[...document.querySelectorAll('.runs td')].map(cell => cell.offsetHeight))") < 40
+        parts = "[...document.querySelectorAll('.runs .what, .runs .what *')]"
+        assert not tab.run(f"{parts}.some(e => e.clientHeight && e.scrollHeight > e.clientHeight)")  # none is cut off
         sound(tab, width, "runs")
         assert shown(tab, ".runs td[colspan]")[0].startswith("Unsafe")
         for safety, runs in (("safe", 0), ("unsafe", 1), ("", 3)):
