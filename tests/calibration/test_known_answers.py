@@ -37,6 +37,13 @@ def test_raft_takes_four_delays_although_its_clients_first_find_the_leader(delay
     assert result.connecting.longest_s > 4 * delay_s
 
 
+def test_a_closed_loop_does_not_pay_for_finding_the_leader() -> None:
+    """Four clients, whose writes take four delays of 25 ms, get 40 answers per second."""
+    result, _ = run("raft", latency=0.025, duration=1.5, clients=4, workload="write-only")
+    assert result.connecting.longest_s > 0.1
+    assert result.throughput_ops_s == pytest.approx(40)
+
+
 def test_first_requests_are_kept_if_too_few_would_remain() -> None:
     result, _ = run("raft", latency=0.05, duration=0.4, **RAFT)
     assert (result.connecting.kept, result.connecting.left_out) == (True, 0)
