@@ -70,4 +70,4 @@ def test_a_study_shows_its_finalists(tmp_path: Path) -> None:
     options = {"want": "p99", "seeds": 2, "confirm": 3, "jobs": 1, "out": tmp_path / "study", **SMALL}
     study = bench.run_study("raft", {"nodes": [1, 3]}, **options)
     for value in (study, study.result):
-        assert "nodes 1 <small>recommended" in shown(value)
+        assert ">1 <small>recommended" in shown(value)

@@ -108,19 +108,21 @@ def test_nobody_starts_while_all_are_ended() -> None:
     """A restart runs in a thread, which an interrupted trial does not wait for."""
     servers = Servers("test")
     servers.start("n1", ["sleep", "600"])
-    over = threading.Event()
+    restarting, over = threading.Event(), threading.Event()
     pids = set()
 
     def restart() -> None:
         with contextlib.suppress(OSError, KeyError):  # the folder is gone
             while not over.is_set():
                 pids.add(servers.pid("n1"))
+                if len(pids) > 1:
+                    restarting.set()
                 servers.signal("n1", signal.SIGKILL)
                 servers.again("n1")
 
     thread = threading.Thread(target=restart)
     thread.start()
-    time.sleep(0.1)
+    restarting.wait(timeout=60)
     try:
         servers.close()
     finally:
