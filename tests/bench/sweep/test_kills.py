@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import select
 import signal
 import subprocess
 import sys
@@ -17,6 +16,7 @@ import pytest
 
 from bench.provenance import ROOT
 from bench.sweep import SweepResult
+from tests.bench.systems.existing.servers import until
 
 from . import fake
 from .killed import SEEDS
@@ -25,6 +25,14 @@ from .killed_live import BEFORE_THE_KILL, LIVE
 pytestmark = pytest.mark.live
 
 WANTED = sorted((nodes, seed) for nodes in (1, 2, 3) for seed in range(1, SEEDS + 1))
+
+
+def has_exited(process: psutil.Process) -> bool:
+    """Whether all of its threads have ended. The first one is a zombie while the others still hold their sockets."""
+    try:
+        return process.status() == psutil.STATUS_ZOMBIE and process.num_threads() == 1
+    except psutil.NoSuchProcess:
+        return True
 
 
 class Driver:
@@ -155,10 +163,8 @@ def test_live_trials_go_on_with_another_ray(driver: Any, part: str, cpus: int, m
     running.until(BEFORE_THE_KILL)
     victims = [each for each in running.children(part) if Path(each.cmdline()[0]).name == part]
     assert len(victims) == 1
-    exited = os.pidfd_open(victims[0].pid)
     victims[0].send_signal(signal.SIGKILL)
-    assert select.select([exited], [], [], 60)[0]
-    os.close(exited)
+    until(lambda: has_exited(victims[0]))
     running.log.with_name("killed").touch()
     printed = running.finish()
     if cpus > 2:  # Only one trial waits for the kill, so the driver may be asking the GCS to place another.

@@ -74,7 +74,7 @@ def test_a_cut_stops_one_direction_only(tmp_path: Path, request: pytest.FixtureR
     files.build(tmp_path, "greeter", GREETER)
     file = files.write(tmp_path, CHANGES, ORDERS)
     name = f"a cut of the links {step}"
-    (planned,) = next(each.faults for each in bench.make_trial(file, torture=True).tour.steps if each.name == name)
+    planned, *_ = next(each.faults for each in bench.make_trial(file, torture=True).tour.steps if each.name == name)
     cut = f"{planned.partition(' at ')[0]} at 1s for 2s"
     orders = ["action connect n1 at 10ms", "action greet n1 at 1500ms", "action look n1 at 2500ms"]
     result = bench.run_trial(file, link=link, fault=[cut, *orders], duration=3.5, rate=10, clients=1).result
