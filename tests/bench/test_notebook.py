@@ -69,5 +69,5 @@ def test_a_sweep_shows_a_row_per_cell(tmp_path: Path) -> None:
 def test_a_study_shows_its_finalists(tmp_path: Path) -> None:
     options = {"want": "p99", "seeds": 2, "confirm": 3, "jobs": 1, "out": tmp_path / "study", **SMALL}
     study = bench.run_study("raft", {"nodes": [1, 3]}, **options)
-    for value in (study, study.result):
-        assert ">1 <small>recommended" in shown(value)
+    assert ">1 <small>recommended" in shown(study)
+    assert ">nodes 1 <small>recommended" in shown(study.result)
