@@ -183,7 +183,8 @@ class Lanes(Executor):
             if not self._busy:
                 self._start_wave(wave, reservations)
             return
-        if len(following[0].demand) <= reservations.cpus():  # else the request would only replace the CPUs that we have
+        # A request for more than the cluster has would only replace the CPUs that we have.
+        if not following or len(following[0].demand) <= reservations.cpus():
             reservations.request([job.demand for job in following])
         if any(lane.job and len(lane.machines) < len(lane.job.demand) for lane in self._lanes.values()):
             return  # a trial that lacks CPUs would use those of the next one, whose result would not say so

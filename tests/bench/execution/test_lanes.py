@@ -59,6 +59,19 @@ def test_no_trial_is_overtaken_by_more_than_run_at_once(lanes: Unstarted) -> Non
     assert [lanes.finish(6)[1] for _ in range(3)] == [6, 6, 8]
 
 
+def test_a_trial_waits_for_a_lane_although_the_cluster_has_its_cpus(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(lanes_module, "way_to", lambda trials: None)
+    reservations = mock.Mock(lost=set(), cpus=lambda: 64, granted=lambda: 2)
+    reservations.take = lambda demand: (mock.Mock(), ("machine",) * len(demand))
+    trials = mock.Mock(session=mock.Mock(reservations=reservations), floor=lambda trial: None)
+    lanes = Unstarted(2, bundle=mock.Mock(), trials=trials)
+    lanes.add(4, 6, 8)
+    assert lanes.finish(0) == [4, 6]
+    assert lanes.finish(0) == [4, 6]
+    assert lanes.held_back
+    assert lanes.finish(4) == [8, 6]
+
+
 def test_a_lane_that_is_no_longer_needed_ends(lanes: Unstarted) -> None:
     kept, unneeded = lanes._lanes
     lanes.finish(6)
