@@ -103,7 +103,13 @@ _ANSWERS = Page(
         "bench.advisor.questions.plots": "Curve over_setting",
         "bench.advisor.review.findings": "Review Finding",
     },
-    {"Answer": "recommended current", "Trials": "run", "Distribution": "beyond quantile mean", "Review": "unsafe"},
+    {
+        "Answer": "recommended current",
+        "Risk": "seen",
+        "Trials": "run",
+        "Distribution": "beyond quantile mean",
+        "Review": "unsafe",
+    },
 )
 
 _OWN_SERVER = Page(

@@ -127,11 +127,11 @@ class Judgement:
     """The facts from which one rule makes the verdict and the first sentence of every answer.
 
     Attributes:
-        setting: the present one, to follow "with": ``a TTL of 30 s``.
+        setting: the user's present setting, as a phrase that can follow "with": ``a TTL of 30 s``.
         risks: every harm that the question looks for, the most important first, also if it cannot happen. There are
             none if only speed or balance is at stake, and the answer then has no ``safety``.
-        fine: a clause for the case that none can happen: ``the lock outlasts your jobs and pauses``. Without risks,
-            it is the whole first sentence.
+        fine: a clause that is printed if no harm can happen: ``the lock outlasts your jobs and pauses``. Without
+            risks, it is the whole first sentence.
         but: a clause about a drawback that is no harm: ``a dead worker blocks the others for up to 2 min``.
         advice: one sentence that says what to do.
         advised: the inputs that change if the advice is followed, as they are typed. It is empty if the present
