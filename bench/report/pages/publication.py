@@ -21,7 +21,7 @@ from ..tables import table_files
 from ..tables.model import groups
 from .downloads import cells_frame
 from .first_screen import Opening, opening
-from .sections import Section
+from .sections import Section, shared_note
 
 COLOURS = 128
 """A plot with a palette of this size looks the same and takes a third of the bytes."""
@@ -46,7 +46,7 @@ def write_files(result: SweepResult, conclusion: Conclusion, folder: Path) -> No
         answer += about
     elif table is None:
         table = top.sections
-        answer += [*about, *dict.fromkeys(each.table.note for each in top.sections)]
+        answer += [*about, shared_note(top.sections)]
     else:
         answer += [" ".join(result.description.stated), *top.cautions]
         write_benchmark(top, folder)

@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections import defaultdict
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
+from ...results.answer import sentences
 from ...results.result import SweepResult
 from ...results.table import Table
 from ...summary import summarize
 from ...summary.parts import makes_a_choice, parts_of
+from ...units import listed
 from ..benchmark.brief import brief_table
 from ..sentences.conclusions import first_sentence
 from ..sentences.phrases import capitalized
@@ -42,3 +45,16 @@ def part_sections(result: SweepResult, answer: str) -> Callable[[int], list[Sect
         Section(brief_table(summary, (), width), heading, sentence)
         for summary, heading, sentence in zip(summaries, headings, ["", *others], strict=True)
     ]
+
+
+def shared_note(sections: Sequence[Section]) -> str:
+    """The notes of these tables as one. Each sentence stands once, and names its tables unless it holds for all."""
+    noted = [each for each in sections if each.table.note]
+    tables: dict[str, list[str]] = defaultdict(list)
+    for each in noted:
+        for sentence in sentences(each.table.note):
+            tables[sentence].append(f'"{each.heading}"' if each.heading else "the first table")
+    return " ".join(
+        sentence if len(names) == len(noted) else f"{sentence.removesuffix('.')} (in {listed(names)})."
+        for sentence, names in tables.items()
+    )

@@ -10,9 +10,11 @@ import pytest
 from bench.errors import UsageError
 from bench.refresh.pages import Includes
 from bench.report.pages.first_screen import Opening, opening
+from bench.report.pages.sections import Section, shared_note
 from bench.report.render import kept_in, render
 from bench.report.sentences.caveats import untried
 from bench.results.answer import sentences
+from bench.results.table import Table
 from bench.summary.parts import parts_of
 from bench.sweep import Conclusion, Findings, Model, Options, Part, Row, Sweep, SweepResult, execute, summarize
 from bench.sweep.concluding import conclusion_of
@@ -113,6 +115,12 @@ def test_a_published_result_has_the_table_of_each_part(tmp_path: Path, monkeypat
     assert all(row in pages.table("mesh") for row in ("| 9 | 36 | 40.5 |", "| 20 ms | 40.0 ms |"))
     only = pages.table("mesh", ["round trip"])
     assert "| 20 ms | 40.0 ms |" in only and "| 36 |" not in only
+
+
+def test_a_note_of_several_tables_stands_once_and_names_them_unless_it_holds_for_all() -> None:
+    notes = {"A": "Medians. Stars mark stalls.", "B": "Medians.", "C": ""}
+    sections = [Section(Table([], [], note=note), heading) for heading, note in notes.items()]
+    assert sentences(shared_note(sections)) == ["Medians.", 'Stars mark stalls (in "A").']
 
 
 def test_a_condition_that_changes_no_fault_is_not_spelled_as_one() -> None:
