@@ -7,6 +7,7 @@ from statistics import median_high
 
 from ..faults.spec import NO_FAILURES
 from ..metrics.catalog import LONGEST_OUTAGE
+from ..metrics.longest_outage import longest_part
 from ..metrics.ranges import detected
 from ..metrics.sustained import overloaded
 from ..trial import ClientOutage, Result
@@ -25,6 +26,8 @@ LAST_PART = 0.25
 """The service is judged by this share at the end of a failure, when a failover should be over."""
 NOTABLE = 0.05
 """From this share of unserved requests on, only a part is served."""
+HELD_UP = 10
+"""A response that takes this multiple of the median was held up by a failure."""
 
 
 def service_of(group: Group) -> str:
@@ -46,7 +49,27 @@ def _worst_state(trial: Result) -> str:
         end_s = trial.duration_s if fault.end is None else min(trial.duration_s, seconds(fault.end))
         if (length_s := end_s - seconds(fault.start)) >= SHORTEST_S:
             states.append(_state(trial, end_s - LAST_PART * length_s, end_s))
+            if _hidden_wait(trial, end_s - length_s, end_s):
+                states.append(PARTLY)
     return max(states, key=STATES.index, default="")
+
+
+def _hidden_wait(trial: Result, start_s: float, end_s: float) -> bool:
+    """Whether a request waited from the first half of a failure to its end, while another one had a longer outage.
+
+    A result has only its longest waits, so the others must be read from the timeline.
+    """
+    longest, timeline, median_s = longest_part(trial), trial.timeline, trial.served_s.p50
+    if longest is None or timeline is None or timeline.coarse or median_s is None:
+        return False
+    if longest.at_s < end_s and longest.at_s + longest.length_s > start_s:
+        return False
+    first_half = range(math.ceil(start_s / timeline.step_s), math.floor((start_s + end_s) / 2 / timeline.step_s))
+    return any(
+        wait_s is not None and wait_s > HELD_UP * median_s and (step + 1) * timeline.step_s + wait_s >= end_s
+        for step, wait_s in enumerate(timeline.p99_s)
+        if step in first_half
+    )
 
 
 def _state(trial: Result, since_s: float, until_s: float) -> str:

@@ -112,6 +112,7 @@ CLOSED_LOOP = {"rate": None, "clients": 8, "latency": "20ms"}
         ("leaderless", "crash n3 at 200ms for 700ms every 1s", {"param": {"read_level": "ALL"}}, "writes only"),
         ("leaderless", "crash majority at 500ms for 1s", {}, "down"),
         ("raft", "crash leader at 500ms", {}, "recovers"),
+        ("raft", "crash leader at 500ms for 1s every 2s", {"duration": 8}, "recovers"),
         ("raft", "crash majority at 500ms", CLOSED_LOOP, "down"),
         ("raft", "pause servers at 500ms for 200ms", {}, ""),
         ("isr", "crash follower at 200ms", {"param": {"min_insync_replicas": 3}, "duration": 4}, "reads only"),
@@ -125,13 +126,14 @@ def test_the_state_of_the_service(protocol: str, fault: str, options: dict[str, 
     assert service_of(Group({}, "sim", (trial.result,))) == state
 
 
-@pytest.mark.parametrize("phi_threshold", [1, 12])
+@pytest.mark.parametrize("phi_threshold", [1, 4, 12])
 def test_a_few_slow_requests_of_one_kind_do_not_stop_that_kind(phi_threshold: int) -> None:
     faults = ["crash n5 at 500ms", "pause n4 at 4s for 500ms"]  # both hold up reads and writes of some keys
     given = {"nodes": 5, "rate": 100, "duration": 6, "latency": "lognormal(5ms,0.5)", "invariants": False}
     param = {"phi_threshold": phi_threshold, "token_seed": "per-trial"}
     trial = bench.run_trial("leaderless", fault=faults, param=param, seed=1, **given)
-    assert service_of(Group({}, "sim", (trial.result,))) in ("serves in part", "recovers")
+    # Keys on both n4 and n5 have no quorum during the pause, also if the crash caused a longer outage before.
+    assert service_of(Group({}, "sim", (trial.result,))) == "serves in part"
 
 
 @pytest.mark.parametrize(("replicas", "share"), [(1, 1 / 4), (3, 3 / 4)])
