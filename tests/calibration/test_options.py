@@ -175,6 +175,12 @@ def test_a_fault_that_began_late_says_so() -> None:
     ]
 
 
+def test_many_late_faults_are_counted_in_one_sentence() -> None:
+    result, _ = run("null", rate=100, duration=1, fault=[f"pause n1 at {at}00ms for 10ms" for at in (1, 3, 5, 7)])
+    late = [msgspec.structs.replace(each, start=each.start + 60_000_000) for each in result.faults]
+    assert remarks([msgspec.structs.replace(result, faults=tuple(late))] * 2) == ["8 faults began up to 60.0 ms late."]
+
+
 def test_a_nemesis_that_drew_no_fault_says_so() -> None:
     result = simulate({"nemesis": "pause"})
     assert all(each.start >= result.spec.duration for each in result.faults)

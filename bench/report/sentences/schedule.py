@@ -22,6 +22,8 @@ from .tour import is_tour, nemesis_remarks, tour_remarks
 
 LATE = 50_000_000
 """A fault that begins so many ns late has moved by about the time in which protocols suspect a server."""
+MOST_NAMED = 3
+"""More late faults than these are counted in one sentence, as their cause is then the machine."""
 
 
 def remarks(results: Sequence[Result]) -> list[str]:
@@ -69,6 +71,10 @@ def _late_faults(results: Sequence[Result]) -> Iterable[str]:
         for fault in result.faults:
             if (by := fault.start - scheduled.get(fault.detail, fault.start)) >= LATE:
                 late[fault.detail].append(by)
+    if len(late) > MOST_NAMED:
+        every = [by for delays in late.values() for by in delays]
+        yield f"{plural(len(every), 'fault')} began up to {seconds_text(seconds(max(every)))} late."
+        return
     for detail, delays in late.items():
         where = f" in {plural(len(delays), 'trial')}" * (len(results) > 1)
         yield f"'{detail}' began {'up to ' * (len(delays) > 1)}{seconds_text(seconds(max(delays)))} late{where}."
