@@ -18,6 +18,7 @@ sweep = Sweep.of(
     keys=4000,
     want="highest throughput",
     show="busiest_node_share",
+    decide=True,
 )
 
 if __name__ == "__main__":
