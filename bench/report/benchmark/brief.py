@@ -218,9 +218,10 @@ def service_cell(group: Group) -> Cell:
     loss, outage = (group.estimate(measure(name)) for name in (LOSS, LONGEST_OUTAGE))
     details = [f"{stopped if state in STOPPED else trials - stopped} of {trials} trials"] * (0 < stopped < trials)
     if state == PARTLY and loss:
-        details.append(f"{estimate_text(measure(LOSS), loss)} unserved")
+        details.append(f"{estimate_text(measure(LOSS), loss)} less throughput")
     elif state not in STOPPED and stopped and loss:
-        details.append(f"else up to {value_text(measure(LOSS), max(each.value for each in loss.readings))} unserved")
+        most = max(each.value for each in loss.readings)
+        details.append(f"else up to {value_text(measure(LOSS), most)} less throughput")
     if state != SERVES and outage and math.isfinite(outage.value) and not outage.at_most:
         details.append(f"outage {estimate_text(measure(LONGEST_OUTAGE), outage)}")
     below = f"({', '.join(details)})" * bool(details)
