@@ -23,6 +23,8 @@ if TYPE_CHECKING:
 
 RATE = 10.0
 """Orders per second."""
+THINK_TIMES = 6
+"""After so many mean think times, the number of thinking buyers is within 0.3% of its final value."""
 
 
 def predicted_idle(rate: float, abandons: float, expiry_s: float) -> float:
@@ -53,12 +55,13 @@ def wanted_s(think_s: float, lost: float) -> float:
 
 
 def trial(expiry_s: float, abandons: float, think_s: float, lasts: float) -> Trial:
-    """Long enough for as many reservations to expire as are made, and then as long again ``lasts`` times."""
+    """A warm-up in which reservations and thinking buyers level off, and then as long again ``lasts`` times."""
+    steady_s = max(expiry_s, THINK_TIMES * think_s)
     return Trial(
         protocol="tcc",
         nodes=4,
-        warmup=nanoseconds(expiry_s),
-        duration=nanoseconds(expiry_s * (1 + lasts)),
+        warmup=nanoseconds(steady_s),
+        duration=nanoseconds(steady_s * (1 + lasts)),
         liveness=nanoseconds(3 * expiry_s + 20 * think_s),
         network=Network(latency=Constant(nanoseconds(0.001))),
         service=ServiceTimes(message=0, byte=0.0, wakeup=0),
@@ -127,7 +130,7 @@ sweep = Sweep(
         "until the expiry.",
         "think_s": "Mean time that a buyer takes between reserving and buying, in seconds. It is exponentially "
         "distributed.",
-        "lasts": "Length of the measured part of a trial, in multiples of the expiry. A longer trial gives more "
+        "lasts": "Length of the measured part of a trial, in multiples of its warm-up. A longer trial gives more "
         "precise averages.",
     },
 )
