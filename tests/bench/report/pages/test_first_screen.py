@@ -144,4 +144,4 @@ def test_a_fault_is_named_as_it_was_typed_with_the_outage_that_it_caused(tmp_pat
     axes, load = {"fault": ["none", fault]}, {"rate": 50, "latency": "1ms", "duration": 2}
     top = opening(bench.run_sweep("raft", axes, runtime="sim", seeds=1, jobs=1, out=tmp_path, **load), "", None)
     assert top.lead.startswith(f"With '{fault}', some requests wait or fail.")
-    assert "unserved, outage " in top.sections[0].table.rows[1][1].below
+    assert "less throughput, outage " in top.sections[0].table.rows[1][1].below
