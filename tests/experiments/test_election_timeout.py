@@ -164,7 +164,8 @@ def test_the_demo_with_a_small_budget(tmp_path: Path) -> None:
         timeout=240,
         check=False,
     )
-    assert done.returncode in (0, 3), done.stdout + done.stderr  # a noisy machine may void a live trial
+    # Most stalls outlast both timeouts, so both miss the goal. A noisy machine may void a live trial.
+    assert done.returncode in (3, 4), done.stdout + done.stderr
     assert "raylet" not in done.stdout + done.stderr, "Ray's own lines are not for the user"
     frame = SweepResult.load(out).frame()
     live = frame[frame["runtime"] == "ray"]
