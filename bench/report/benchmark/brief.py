@@ -378,7 +378,8 @@ def _across(
         below = found.below if verdict.startswith(SOUND) else f"({verdict.split()[0]})"
         return replace(found, text=found.text + f" {LEADS}" * (group in marked), below=below)
 
-    parts = split_by([axis], list(field.cells))
+    # The fullest row gives the order of the values, because the first may lack some.
+    parts = split_by([axis], list(dict.fromkeys([*max(rows, key=len), *field.cells])))
     names = [f"{count} down" for count in nodes_down(parts)]
     names = names or [point_text({axis: part[0].point[axis]}) for part in parts]
 

@@ -68,6 +68,13 @@ def test_a_condition_goes_across_if_it_fits(rates: int, rows: int) -> None:
     assert len(table.rows) == rows and table.fits(100)
 
 
+def test_the_values_that_go_across_keep_their_order_if_the_first_row_lacks_some() -> None:
+    points = [(1, 3), (2, 1), (2, 2), (2, 3)]
+    cells = [({"nodes": n, "rate": rate}, cell(n * rate / 10)) for n, rate in points]
+    table = opening(swept(cells), "", None).sections[0].table
+    assert [row[1:4] for row in texts(table)[1:]] == [["-", "-", "300 ms"], ["200 ms", "400 ms", "600 ms"]]
+
+
 def test_a_bad_verdict_is_shown_in_its_cell_when_a_condition_goes_across() -> None:
     cells = [({"nodes": n, "rate": rate}, cell(n, overloaded=n == rate == 2)) for n in (1, 2) for rate in (1, 2)]
     table = opening(swept(cells), "", None).sections[0].table
