@@ -40,7 +40,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(("state.version.time + 1), replica)", 'state.version.time + 1), "")'),),
         caught_by=VALUES,
         params={"register_type": "lww-register"},
-        seed=123,
+        seed=164,
     ),
     Mutant(
         name="delta-over-gap",

@@ -41,7 +41,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="timestamps",
         edits=(("ctx.wall() >= self.bound and ", ""),),
         caught_by=("linearizable",),
-        seed=107,
+        seed=177,
         extremes=(),
         params=BOUNDED | {"max_offset_s": 0.03},
     ),

@@ -144,6 +144,6 @@ MUTANTS: tuple[Mutant, ...] = (
         file="acceptor",
         edits=(("if message.first <= self.chosen and message.first not in self.votes:", "if message.first < 0:"),),
         caught_by=("chosen_stays", "one_value_chosen", "no_handler_crash"),
-        seed=10,
+        seed=27,
     ),
 )

@@ -32,7 +32,7 @@ SNAPSHOTS: tuple[Mutant, ...] = (
             ("if message.index <= log.last and log.term(message.index) == message.last_term:", "if message.index < 0:"),
         ),
         caught_by=("leader_completeness", "state_machine_safety", "snapshot_safety", "linearizable", "liveness"),
-        seed=58,
+        seed=188,
         extremes=(),
         params=_ALWAYS,
     ),

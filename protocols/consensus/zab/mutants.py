@@ -40,7 +40,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(("Epochs(self.promised, self.current))", "Epochs(self.current, self.current))"),),
         caught_by=_LOST,
         params={"timeout_s": (0.02, 0.03)},
-        seed=138,
+        seed=190,
         extremes=(),
     ),
     Mutant(
@@ -62,7 +62,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="broadcast",
         edits=(("self.status == LEADING and self.phase != DISCOVERY and epoch", "self.status == LEADING and epoch"),),
         caught_by=("primary_order", "primary_integrity", "one_history_an_epoch", "total_order"),
-        seed=98,
+        seed=27,
         extremes=(),
     ),
     Mutant(

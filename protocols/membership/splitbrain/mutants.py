@@ -37,7 +37,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ("            self._withdraw()\n        self.epoch = max", "            pass\n        self.epoch = max"),
         ),
         caught_by=("one_acts",),
-        seed=106,
+        seed=569,
         extremes=(),
         params={"strategy": "keep-majority"},
     ),

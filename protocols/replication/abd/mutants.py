@@ -48,7 +48,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="server",
         edits=(("ctx.send(source, Stored(message.phase))", "ctx.send(source, Stored(message.phase), early=True)"),),
         caught_by=("linearizable",),
-        seed=95,
+        seed=24,
     ),
     Mutant(
         name="older-over-newer",

@@ -12,7 +12,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(("return ctx.monotonic() < self.lease_end", "return True"),),
         caught_by=("linearizable",),
         params={"reads": "tail"},
-        seed=71,
+        seed=12,
     ),
     Mutant(
         name="lease-from-arrival",
