@@ -7,8 +7,6 @@ from collections.abc import Mapping, Sequence
 from itertools import compress
 from typing import TYPE_CHECKING
 
-from msgspec.structs import replace
-
 from ..assessment.machine import worth_repeating
 from ..execution.preloads import live_preload_s
 from ..execution.runner import LIVE_OVERHEAD_S
@@ -27,6 +25,7 @@ from .planning import plan, precision_of
 from .preparing import estimate_s
 from .probes import LIVE_S
 from .race import BUDGET_S
+from .runtimes import as_stored
 
 if TYPE_CHECKING:
     from .api import Sweep
@@ -84,14 +83,12 @@ def _finished(stored: Sequence[Row], cells: Sequence[Cell], wanted: Mapping[str,
     versions = own_versions(sweep.runs, (cell.template for cell in cells), [sweep.trial])
     usable = [row for row in stored if row.result.error is None and not worth_repeating(row.result)]
     keys = {row.key for row in usable}
-    links = {row.result.spec.link for row in usable}  # those of real servers are chosen only as the run begins
+    forms = as_stored(cells, usable)
     done: Counter[str] = Counter()
     for cell in cells:
         for runtime, count in (("sim", cell.of(wanted["sim"])), ("ray", wanted["ray"] * cell.lives)):
             for trial in (cell.trial(runtime, seed) for seed in range(1, count + 1)):
-                done[runtime] += any(
-                    key_of(replace(trial, link=each), versions[trial.protocol]) in keys for each in links
-                )
+                done[runtime] += any(key_of(each, versions[trial.protocol]) in keys for each in forms(trial))
     return done
 
 

@@ -41,7 +41,7 @@ from .published import (
     write_reference,
 )
 from .resuming import words_of
-from .runtimes import only_live
+from .runtimes import as_stored, only_live
 
 if TYPE_CHECKING:
     from .api import Sweep
@@ -186,20 +186,21 @@ def _trials(result: SweepResult, cells: Sequence[Cell]) -> dict[tuple[int, str],
     # A new field of a trial changes its key, so the rows of an earlier release are found by the trials that they hold.
     by_key = {key_of(row.result.spec, version_of(row.result.protocol), row.attempt): row for row in stored}
     by_key |= {row.key: row for row in stored}
+    forms = as_stored(cells, stored)
     found: dict[tuple[int, str], list[Row]] = defaultdict(list)
     for cell in cells:
         for world in ("sim", "ray"):
             rows = found[cell.index, world]
-            while row := _attempt(cell.trial(world, len(rows) + 1), by_key, version_of(cell.template.protocol)):
+            while row := _attempt(forms(cell.trial(world, len(rows) + 1)), by_key, version_of(cell.template.protocol)):
                 if row.result.error is not None:
                     raise UsageError(f"nothing is published, as a trial of {cell.label} failed: {row.result.error}")
                 rows.append(row)
     return found
 
 
-def _attempt(trial: Trial, by_key: Mapping[str, Row], code_version: str) -> Row | None:
-    """The row of a trial, or that of the repeat which has replaced it."""
-    keys = (key_of(trial, code_version, attempt) for attempt in range(MOST_REPEATS + 1))
+def _attempt(forms: Sequence[Trial], by_key: Mapping[str, Row], code_version: str) -> Row | None:
+    """The row of a trial in one of its forms, or that of the repeat which has replaced it."""
+    keys = (key_of(trial, code_version, attempt) for trial in forms for attempt in range(MOST_REPEATS + 1))
     return next((by_key[key] for key in keys if key in by_key), None)
 
 

@@ -2,19 +2,33 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
+
+import msgspec
 
 from ..errors import UsageError
 from ..faults.validation import check_runtime
 from ..platforms import require_linux
 from ..results.grid import Cell
+from ..results.store import Row
 from ..spec.sweep_options import Options
+from ..trial import Trial
 
 
 def only_live(cell: Cell) -> bool:
     """Whether the cell's trial asks for actors or real servers, so that no simulation may take its place."""
     return cell.template.runtime == "ray"
+
+
+def as_stored(cells: Sequence[Cell], rows: Sequence[Row]) -> Callable[[Trial], list[Trial]]:
+    """A function from a cell's trial to the trials that these rows may hold for it, itself first.
+
+    The link of real servers is chosen only as a run begins, unless the cells ask for different links.
+    """
+    compared = len({cell.template.link for cell in cells}) > 1
+    links = [] if compared else sorted({row.result.spec.link for row in rows})
+    return lambda trial: [trial, *(msgspec.structs.replace(trial, link=each) for each in links if each != trial.link)]
 
 
 def as_asked(cells: Sequence[Cell], options: Options) -> tuple[list[Cell], Options]:
