@@ -132,7 +132,7 @@ def locked(given: Situation, trials: Trials, down: float) -> Metric:
     """How long participants stay in doubt if their coordinator dies after they have voted, and is down so long."""
     script, run = beside(__file__, "in_doubt"), min(down, LONGEST_CRASH_S)
     (frame,) = trials.run([{"way": "2PC", "moment": "all have voted", "down_s": run}], sweep=script.sweep, seeds=0)
-    found = number(frame[script.IN_DOUBT].max() + down - run, "s", "simulated" if run == down else "extrapolated")
+    found = number(frame["in_doubt_s"].max() + down - run, "s", "simulated" if run == down else "extrapolated")
     text = f"{found.text} ({shown(given.caught, 'share')} of crashes)"
     return Metric(text=text, value=found.value, unit="s", source=found.source)
 

@@ -117,7 +117,7 @@ def test_the_slowest_inputs_make_a_valid_trial(design: str) -> None:
     orders.trial(design, 1e-6, 20, "2s", work=10, sync=1, seed=1).validate()
 
 
-@pytest.mark.long
+@pytest.mark.representatives(1)
 @pytest.mark.parametrize(
     ("typed", "design", "phrase"),
     [
