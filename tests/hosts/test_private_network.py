@@ -129,7 +129,8 @@ def test_a_system_lives_through_a_delay_a_partition_and_a_crash(
     ((result, record),) = trials.run(hosts, tmp_path, [trial], on=[hosts.head, *hosts.workers])
     leaders = [member for _, member in record.leaders]
     print(name, result.checks, result.served_s.p50, result.unavailable_s, leaders)
-    assert (result.verdict, result.trial, result.server_links) == ("valid", "complete", PRIVATE_NETWORK)
+    found = (result.verdict, result.trial, result.server_links)
+    assert found == ("valid", "complete", PRIVATE_NETWORK), result.void_reason
     assert len(set(result.member_hosts.values())) == 3
     assert [(fault.kind, len(fault.targets)) for fault in record.faults] == [("partition", 1), ("crash", 1)]
     assert len(set(leaders)) > 1 or name == "cassandra", "the partition has cut off the leader"
