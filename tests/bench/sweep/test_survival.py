@@ -138,7 +138,8 @@ class Xfs:
     def mount(self) -> None:
         self.device = disks._attach(self.image)
         source = os.readlink(f"/proc/self/fd/{self.device}")
-        if subprocess.run(["mount", "-t", "xfs", source, self.folder], check=False).returncode:
+        # A mount namespace of another test may still hold the earlier mount, whose UUID XFS would refuse.
+        if subprocess.run(["mount", "-t", "xfs", "-o", "nouuid", source, self.folder], check=False).returncode:
             os.close(self.device)
             pytest.skip("this kernel cannot mount XFS")
 
