@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import signal
 from collections.abc import Callable, Coroutine, Iterable
+from itertools import batched
 from typing import TYPE_CHECKING, Any, Protocol
 
 from protocols.node import Fail, Outcome
@@ -25,6 +26,8 @@ ROUND_S = 0.5
 """Seconds of work under locks, at most, in one round of all clients after the load."""
 QUESTIONS = 3
 """How often a machine is asked for the age of a signal. The fastest answer counts."""
+CONNECTING_AT_ONCE = 32
+"""Clients that connect together. Hundreds of TLS handshakes would share the CPU, and all outlast their timeout."""
 
 
 class Member:
@@ -205,9 +208,6 @@ class Connection:
 
 
 async def connect_all(connections: Iterable[Connection], *, together: bool) -> None:
-    """Start clients one after the other, or ``together`` if each has to wait for a slow link."""
-    if together:
-        await asyncio.gather(*(connection.restart() for connection in connections))
-    else:
-        for connection in connections:
-            await connection.restart()
+    """Start clients one after the other, or several ``together`` if each has to wait for a slow link."""
+    for some in batched(connections, CONNECTING_AT_ONCE if together else 1, strict=False):
+        await asyncio.gather(*(connection.restart() for connection in some))
