@@ -70,6 +70,8 @@ def trial(system: str, clients: int, fault: str, timeout: str) -> Trial:
         params={**settings(system, timeout), **({"max_batch": 1024} if shares else {})},
         duration=nanoseconds(FAULT_AT_S + LENGTH_S + AFTER_S if strikes else CURVE_S),
         faults=strikes,
+        # Unless the cut trials ask for the proxy, the sweep puts it in all, and it slows only the real servers.
+        link="proxy" if fault == "partition" and protocol != "raft" else "tcp",
         workload=Workload(
             clients=CONNECTIONS if shares else clients,
             threads=max(1, clients // CONNECTIONS) if shares else 1,
