@@ -103,7 +103,9 @@ class ConnectionRelay(BaseRelay):
         """Follow a member of another machine. A client must see a refusal while that is down, as without a proxy."""
         if up and port not in self._up:
             self._up.add(port)
-            self._mirrors[port] = self._listen((LOOPBACK, port), Target(self._members[port], (LOOPBACK, port)))
+            # The clients' process has no name, and connects to the members' own ports.
+            target = Target(self._members[port], (LOOPBACK, port), for_clients="" in self._pids)
+            self._mirrors[port] = self._listen((LOOPBACK, port), target)
         elif not up and port in self._up:
             self._up.remove(port)
             asyncio.get_running_loop().remove_reader(self._mirrors[port])

@@ -29,7 +29,12 @@ def unsigned(first: bytes) -> str:
 
 @dataclass(frozen=True)
 class Target:
-    """The member behind a port of the proxy; see :meth:`.links.Links.open`. ``client``: the only one that comes."""
+    """The member behind a port of the proxy; see :meth:`.links.Links.open`.
+
+    Attributes:
+        client: the only one that connects here.
+        for_clients: clients connect here too, so a sender that is gone before it is named need not be a member.
+    """
 
     member: str
     where: tuple[str, int]
@@ -38,6 +43,7 @@ class Target:
     patience_s: float = 0.0
     client: str = ""
     signer: Callable[[bytes], str] = unsigned
+    for_clients: bool = False
 
 
 class Outer(Side):
@@ -117,7 +123,7 @@ class Outer(Side):
             return ""
         waited = self._search is not None  # if it is closed by now, it may be a client that has given up
         owner = await self._searched() or self._signed
-        if not owner and not waited and self._spoke and await self._is_closed():
+        if not (owner or waited or self._target.for_clients) and self._spoke and await self._is_closed():
             self._links.note_unnamed(self._target.member)
         return owner
 
