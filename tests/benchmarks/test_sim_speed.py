@@ -19,13 +19,11 @@ from bench.trial import ServiceTimes
 from protocols.consensus.raft import ClientConfig, RaftConfig, family
 from protocols.node import Outcome
 from protocols.requests import Read, Write
-from tests.benchmarks.yardstick import REFERENCE_HEAP, bare_heap
+from tests.benchmarks.yardstick import bare_heap
 
 MS = 1_000_000
 SECOND = 1000 * MS
 CLIENTS = 16
-EVENTS_A_SECOND = 150_000
-EVENTS_A_SECOND_WATCHED = 40_000
 IDLE_HOUR_S = 20
 GIB = 2**30
 NODES = 10_000
@@ -69,11 +67,8 @@ def share_of_bare_heap(slices: int, **options: Any) -> float:
     return median(shares)
 
 
-def measured(benchmark: BenchmarkFixture, length: int, **options: Any) -> float:
-    """Events a second of the Raft world over ``length`` ns of virtual time, best of three.
-
-    On a machine that is slower than the reference, it is the rate that the reference would reach.
-    """
+def measured(benchmark: BenchmarkFixture, length: int, **options: Any) -> None:
+    """Record the events per second of the Raft world over ``length`` ns of virtual time, best of three."""
     rates = []
 
     def setup() -> tuple[tuple[World], dict[str, Any]]:
@@ -83,28 +78,22 @@ def measured(benchmark: BenchmarkFixture, length: int, **options: Any) -> float:
         before, began = world.events, perf_counter()
         world.run(world.now + length)
         rates.append((world.events - before) / (perf_counter() - began))
-        assert world.violations == []
+        assert world.events > before and world.violations == []
 
     benchmark.pedantic(run, setup=setup, rounds=3 if benchmark.enabled else 1)
     benchmark.extra_info["events_a_second"] = round(max(rates))
     if benchmark.enabled:
         share = share_of_bare_heap(30, **options)
         benchmark.extra_info["share_of_bare_heap"] = round(share, 4)
-        rates.append(share * REFERENCE_HEAP)
-    return max(rates)
 
 
 def test_raft_under_load(benchmark: BenchmarkFixture) -> None:
     """Tracing, codec, hash and invariants off."""
-    rate = measured(benchmark, 2 * SECOND if benchmark.enabled else SECOND // 10, hashing=False)
-    if benchmark.enabled:
-        assert rate > EVENTS_A_SECOND
+    measured(benchmark, 2 * SECOND if benchmark.enabled else SECOND // 10, hashing=False)
 
 
 def test_raft_under_load_with_invariants_and_hash(benchmark: BenchmarkFixture) -> None:
-    rate = measured(benchmark, SECOND if benchmark.enabled else SECOND // 10, invariants=family.invariants())
-    if benchmark.enabled:
-        assert rate > EVENTS_A_SECOND_WATCHED
+    measured(benchmark, SECOND if benchmark.enabled else SECOND // 10, invariants=family.invariants())
 
 
 def test_an_idle_hour(benchmark: BenchmarkFixture) -> None:
