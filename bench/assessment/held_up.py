@@ -11,8 +11,6 @@ from ..trial import Bias, Result
 from .machine import BUSY_NODE, STOPPING
 
 TYPICAL, TAIL, LONGEST = "held_up_p50_s", "held_up_p99_s", "held_up_s"
-TAIL_IN_MEAN = 1 / 15
-"""The mean of a lognormal delay lies about this far from its median to its p99, for any sigma from 0.5 to 1.6."""
 
 
 class Delay(NamedTuple):
@@ -22,11 +20,6 @@ class Delay(NamedTuple):
     typical_s: float
     tail_s: float
     longest_s: float
-
-    @property
-    def mean_s(self) -> float:
-        """An estimate of the mean, which trials do not record."""
-        return self.typical_s + TAIL_IN_MEAN * max(0.0, self.tail_s - self.typical_s)
 
     def of(self, column: str) -> float:
         """The value that enters one of the three columns."""
@@ -42,14 +35,6 @@ def columns(result: Result) -> dict[str, float]:
     """The largest delay of any cause, for each of the three columns."""
     found = delays(result)
     return {name: max(each.of(name) for each in found) for name in (LONGEST, TAIL, TYPICAL) if found}
-
-
-def mean_per_hop_s(result: Result) -> float:
-    """The mean time that a request loses at a server, which may both run late and sync slowly."""
-    if result.bias is None:
-        return 0.0
-    causes = _of_processes(result, result.bias), _of_disks(result)
-    return sum(max((each.mean_s for each in found), default=0.0) for found in causes)
 
 
 def _of_processes(result: Result, bias: Bias) -> Iterator[Delay]:

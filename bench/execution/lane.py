@@ -1,7 +1,6 @@
 """The process that drives live trials for :class:`.lanes.Lanes`, and the orders that it takes."""
 
 from contextlib import ExitStack
-from functools import partial
 from multiprocessing.connection import Connection
 from typing import TYPE_CHECKING, Any, NamedTuple
 
@@ -14,7 +13,6 @@ from ..runtime.joining import join
 from ..support.hidden import remember
 from ..trial import Floor, Trial
 from .live import LiveTrials, run_granted
-from .waves import meet
 from .worker import run_one, signed, start_worker
 
 if TYPE_CHECKING:
@@ -47,8 +45,7 @@ def way_to(trials: LiveTrials) -> Way | None:
 class Order(msgspec.Struct, frozen=True):
     """A trial for a lane, with the Ray node of each CPU that is reserved for it, and those known to be lost.
 
-    ``hidden`` has the values of a program's variables, which the trial itself does not hold. ``shared_by`` counts
-    the trials of its wave on these CPUs, and is 0 outside a wave.
+    ``hidden`` has the values of a program's variables, which the trial itself does not hold.
     """
 
     trial: Trial
@@ -57,7 +54,6 @@ class Order(msgspec.Struct, frozen=True):
     lost: frozenset[str] = frozenset()
     hidden: dict[str, str] = {}
     ray_is_behind: bool = False
-    shared_by: int = 0
 
 
 def drive(pipe: Connection, way: Way | None, entry: str, bundle: bytes) -> None:
@@ -80,15 +76,9 @@ def drive(pipe: Connection, way: Way | None, entry: str, bundle: bytes) -> None:
                 continue
             session.pool.lost.update(order.lost)
             remember(order.hidden)
-            session.meet = partial(meet, pipe) if order.shared_by else None
             result = run_granted(session, order.trial, entry, order.machines, order.floor)
             if result.cpus is not None:
-                cpus = msgspec.structs.replace(
-                    result.cpus,
-                    side_by_side=True,
-                    after_lost_host=order.ray_is_behind,
-                    shared_by=max(1, order.shared_by),
-                )
+                cpus = msgspec.structs.replace(result.cpus, side_by_side=True, after_lost_host=order.ray_is_behind)
                 result = msgspec.structs.replace(result, cpus=cpus)
             pipe.send((signed(result), result.error is not None, session.pool.lost - order.lost))
 

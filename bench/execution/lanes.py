@@ -1,11 +1,9 @@
 """Live trials side by side. Each has a driver process, its lane, so that checking one cannot delay another's faults.
 
 The runner's own process asks Ray for the CPUs of the waiting trials, and hands a trial to a lane once they are granted.
-Light trials share CPUs in a wave, if that lets many more of them run at once.
 Trials of real systems that mostly wait for timeouts run in lanes too, without Ray.
 """
 
-import math
 import multiprocessing
 import time
 from collections import Counter
@@ -29,13 +27,10 @@ from .executor import RETRIES, Answer, Done, Executor, Lost, Tag
 from .lane import Order, drive, way_to
 from .live import LiveTrials
 from .pools import _no_main
-from .sharing import Room, Sharing
-from .waves import ARRIVED, Wave
 from .worker import ENTRY, bundle_of
 
 if TYPE_CHECKING:
-    from ..runtime.ray.driver.reserving import Reservation, Reservations
-    from ..runtime.ray.driver.session import RaySession
+    from ..runtime.ray.driver.reserving import Reservation
 
 WAITING = 3
 """Trials that mostly wait, at once on one machine, where ``--jobs`` gives no other number."""
@@ -83,7 +78,7 @@ def _received(pipe: Connection) -> Any:
     """What a lane has sent; an empty text if it has died."""
     try:
         return pipe.recv()
-    except (EOFError, OSError):
+    except EOFError, OSError:
         return ""
 
 
@@ -92,7 +87,6 @@ class Lanes(Executor):
 
     Attributes:
         held_back: whether a trial has had to wait for a lane, although the cluster had the CPUs for it.
-        wave_size: the trials that the latest wave had room for. The runner keeps enough waiting for the next one.
     """
 
     def __init__(
@@ -101,20 +95,13 @@ class Lanes(Executor):
         entry: str = ENTRY,
         bundle: Bundle | None = None,
         trials: LiveTrials | None = None,
-        sharing: Sharing | None = None,
     ) -> None:
-        """``trials`` has the connection to Ray. Without it, the lanes run real systems on this machine.
-
-        Without ``sharing``, every trial has CPUs of its own.
-        """
+        """``trials`` has the connection to Ray. Without it, the lanes run real systems on this machine."""
         self.name = f"{most} live trials at once" if trials is None else "live trials side by side"
         self.workers = most if trials is None else min(most, max(1, trials.session.reservations.granted()))
         self.held_back = False
-        self.wave_size = 1
         self._most = most
-        self._trials, self._sharing = trials, sharing
-        self._wave: Wave | None = None
-        self._wave_cpus: list[Reservation] = []
+        self._trials = trials
         self._arguments = (None if trials is None else way_to(trials), entry, (bundle or bundle_of(entry)).packed)
         self._waiting: list[_Job] = []
         self._lanes: dict[Connection, _Lane] = {}
@@ -165,7 +152,7 @@ class Lanes(Executor):
         return [*first, *rest][: self._most - self._busy]
 
     def _hand_out(self) -> None:
-        if not self._waiting or self._wave is not None:
+        if not self._waiting:
             return  # the CPUs stay ours for a moment, so a study's next batch finds its actors
         following = self._following()
         if self._trials is None:
@@ -177,10 +164,6 @@ class Lanes(Executor):
                 return
             self.measure_floors(job.trial for job in self._waiting)
         reservations = self._trials.session.reservations
-        if self._sharing is not None and (wave := self._next_wave(self._sharing, self._trials.session)):
-            if not self._busy:
-                self._start_wave(wave, reservations)
-            return
         # A request for more than the cluster has would only replace the CPUs that we have.
         if not following or len(following[0].demand) <= reservations.cpus():
             reservations.request([job.demand for job in following])
@@ -194,55 +177,9 @@ class Lanes(Executor):
                 refused.add(job.demand)
         if following and not self._busy:  # no trial of ours will free any CPU
             self._start(following[0], *reservations.wait(following[0].demand))
-        self.workers = max(self._busy, self.wave_size if self._waiting else self.workers)
+        self.workers = max(self._busy, 1 if self._waiting else self.workers)
         self.held_back = self.held_back or self._is_held_back()
         self._end_idle_lanes()
-
-    def _next_wave(self, sharing: Sharing, session: RaySession) -> list[_Job]:
-        """The trial that has waited longest, and those that share CPUs with it. Empty if it gets its own."""
-        first = self._waiting[0]
-        trials = len(self._waiting) + self.wanted
-        room = Room(session.reservations.cpus(), len(first.demand), len(self._lanes), trials, session.pool.start_s)
-        wave: list[_Job] = []
-        size = self._most
-        for job in self._waiting:
-            if job.demand == first.demand and (at_once := sharing.at_once(job.trial, room)) > len(wave):
-                wave.append(job)
-                size = min(size, at_once)
-            if not wave or len(wave) == size:
-                break
-        if wave:
-            self.workers = self.wave_size = size
-        return wave if len(wave) >= room.smallest_wave else []
-
-    def _start_wave(self, jobs: Sequence[_Job], reservations: Reservations) -> None:
-        """Spread the trials over as many reservations as Ray grants now. Those that then lack room keep waiting."""
-        demand = jobs[0].demand
-        groups = max(1, reservations.cpus() // len(demand))
-        if groups > 1:
-            reservations.request([demand] * groups)
-        held = [reservations.wait(demand)]
-        while len(held) < groups and (granted := reservations.take(demand)) is not None:
-            held.append(granted)
-        if not held[0][1]:  # other work has the CPUs, so there are none to share
-            self._start(jobs[0], *held[0])
-            return
-        each = math.ceil(len(jobs) / groups)
-        pipes = []
-        for number, (reservation, machines) in enumerate(held):
-            together = jobs[number * each : (number + 1) * each]
-            pipes += [self._start(job, None, machines, len(together)) for job in together]
-            self._wave_cpus.append(reservation)
-        self._wave = Wave(pipes)
-
-    def _leave_wave(self, pipe: Connection) -> None:
-        if self._wave is None or self._trials is None:
-            return
-        self._wave.ended(pipe)
-        if self._wave.is_over:
-            self._wave = None
-            while self._wave_cpus:
-                self._trials.session.reservations.give_back(self._wave_cpus.pop())
 
     def _end_idle_lanes(self) -> None:
         for pipe, lane in list(self._lanes.items()):
@@ -250,9 +187,7 @@ class Lanes(Executor):
                 self._ending = [each for each in self._ending if each.is_alive()] + [self._lanes.pop(pipe).process]
                 pipe.close()
 
-    def _start(
-        self, job: _Job, reservation: Reservation | None = None, machines: tuple[str, ...] = (), shared_by: int = 0
-    ) -> Connection:
+    def _start(self, job: _Job, reservation: Reservation | None = None, machines: tuple[str, ...] = ()) -> None:
         idle = {pipe: lane for pipe, lane in self._lanes.items() if lane.job is None}
         # A lane that last ran on these machines has its actors there.
         pipe = min(idle, key=lambda each: _differences(idle[each].machines, machines)) if idle else self._new_lane()
@@ -268,10 +203,9 @@ class Lanes(Executor):
             reservations, floor = self._trials.session.reservations, self._floors[_floor_key(job.trial)]
             behind = reservations.ray_is_behind and not machines
             lost, hidden = frozenset(reservations.lost), hidden_values(job.trial)
-            order = Order(job.trial, machines, floor, lost, hidden, behind, shared_by)
+            order = Order(job.trial, machines, floor, lost, hidden, behind)
         with suppress(OSError):  # collect notices that it has died
             pipe.send_bytes(msgspec.json.encode(order))
-        return pipe
 
     def _new_lane(self) -> Connection:
         context = multiprocessing.get_context("spawn")
@@ -296,12 +230,8 @@ class Lanes(Executor):
         for pipe in wait(list(self._lanes), timeout_s):
             assert isinstance(pipe, Connection)
             said = _received(pipe)
-            if said is ARRIVED and self._wave is not None:
-                self._wave.arrived(pipe)
-                continue
             lane = self._lanes[pipe]
             job, lane.job = lane.job, None
-            self._leave_wave(pipe)
             answer = self._answer(pipe, said)
             if job is None:
                 continue

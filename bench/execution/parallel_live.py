@@ -5,9 +5,6 @@ and in the modules that this one combines:
 
 - A *lane* is a process that drives one live trial at a time (:mod:`.lanes`). Trials that run at once each need a lane,
   so that checking one trial's history cannot delay another's faults.
-- A *wave* is a group of lightly loaded trials that share CPUs and pass through their phases in step (:mod:`.waves`).
-  Any other trial has CPUs of its own.
-- A :class:`.sharing.Room` holds the numbers that the size of a wave depends on, such as the cluster's CPUs.
 - :func:`.lane.way_to` returns what a lane needs to connect to this process's Ray cluster. Under Ray Client it returns
   None, and trials then stay one at a time.
 - The *floor* is what a host achieves without a protocol. It can be measured only while no trial runs.
@@ -21,20 +18,19 @@ import msgspec
 from .. import run
 from ..errors import HarnessError
 from ..support.bundle.contents import Bundle
-from ..trial import Result, Trial
-from .executor import Answer, Done, Executor, Lost, Tag
+from ..trial import Trial
+from .executor import Done, Executor, Lost, Tag
 from .lane import way_to
 from .lane_limit import limit_reached, most_lanes
 from .lanes import Lanes, demand_of
 from .live import LiveTrials, needs_ray
 from .pools import Here
-from .sharing import Room, Sharing, may_share
 
 
 class Live(Executor):
     """Runs live trials on Ray, and delegates each to the serial executor or to lanes.
 
-    It begins with the serial executor, and switches to lanes as soon as several trials can reserve CPUs or share them.
+    It begins with the serial executor, and switches to lanes as soon as several trials can reserve CPUs.
     It switches back only if Ray dies.
 
     Args:
@@ -43,17 +39,13 @@ class Live(Executor):
         bundle: the user's code, which each lane installs.
         samples: trials like those that will be submitted. The floors that they need are measured before the first lane
             starts, because running trials would disturb that measurement.
-        shares: whether lightly loaded trials may share CPUs.
     """
 
-    def __init__(
-        self, trials: LiveTrials, most: int | None, bundle: Bundle, samples: Sequence[Trial], *, shares: bool = True
-    ) -> None:
+    def __init__(self, trials: LiveTrials, most: int | None, bundle: Bundle, samples: Sequence[Trial]) -> None:
         self._serial, self._most, self._bundle, self._samples = trials, most or most_lanes(), bundle, samples
         self._explains_limit = not most
         self._current: Executor = trials
-        self._unanswered: dict[Tag, Trial] = {}
-        self._sharing = Sharing(self._most) if shares and self._most > 1 else None
+        self._unanswered: list[Tag] = []
         self.name = trials.name
 
     @property
@@ -71,25 +63,22 @@ class Live(Executor):
 
     def submit(self, tag: Tag, trial: bytes) -> None:
         """Accept an encoded trial. While trials still run one at a time, first consider switching to lanes."""
-        self._unanswered[tag] = decoded = msgspec.json.decode(trial, type=Trial)
+        self._unanswered.append(tag)
         try:
             if self._current is self._serial:
-                self._consider_lanes(decoded)
+                self._consider_lanes(msgspec.json.decode(trial, type=Trial))
         except HarnessError:
             if run.session_alive(self._serial.session):  # otherwise collect() starts another Ray
                 raise
         self._current.submit(tag, trial)
 
     def _consider_lanes(self, trial: Trial) -> None:
-        """Switch to lanes if several trials like this one can share CPUs as a wave, or can each reserve their own."""
+        """Switch to lanes if several trials like this one can each reserve their own CPUs."""
         asked, session, demand = min(self._most, 1 + self.wanted), self._serial.session, demand_of(trial)
         if asked < 2 or way_to(self._serial) is None:
             return
-        room = Room(session.reservations.cpus(), len(demand), 0, 1 + self.wanted, session.pool.start_s)
-        wave_size = 0 if self._sharing is None else self._sharing.at_once(trial, room)
-        if wave_size or session.reservations.room_for_several(demand, asked):
-            self._current = lanes = Lanes(self._most, self._serial.entry, self._bundle, self._serial, self._sharing)
-            lanes.workers = max(lanes.workers, wave_size)
+        if session.reservations.room_for_several(demand, asked):
+            self._current = lanes = Lanes(self._most, self._serial.entry, self._bundle, self._serial)
             self.name, self.workers = lanes.name, lanes.workers
             lanes.measure_floors(self._samples)
 
@@ -110,30 +99,15 @@ class Live(Executor):
             self._serial.restart(str(error))
             done = [(tag, Lost(str(error), blameless=True)) for tag in self._unanswered]
         self.workers = self._current.workers
-        return [(tag, kept) for tag, answer in done if (kept := self._accepted(tag, answer)) is not None]
-
-    def _accepted(self, tag: Tag, answer: Answer | Lost) -> Answer | Lost | None:
-        """Return the answer for the runner, or None if sharing CPUs disturbed the trial and it was resubmitted."""
-        trial = self._unanswered.pop(tag)
-        if self._sharing is None or not isinstance(answer, bytes) or not may_share(trial):
-            return answer
-        if (result := self._sharing.accept(trial, msgspec.json.decode(answer, type=Result))) is not None:
-            return msgspec.json.encode(result)
-        self.submit(tag, msgspec.json.encode(trial))
-        return None
+        for tag, _ in done:
+            self._unanswered.remove(tag)
+        return done
 
     def withdraw(self) -> list[Tag]:
-        """Take back the trials that have not started, and return their tags. The runner asks when time runs out.
-
-        The repeat of a disturbed trial stays if its first attempt found a violation or harm, which would else be lost.
-        """
-        withdrawn = []
-        for tag in self._current.withdraw():
-            trial = self._unanswered.pop(tag)
-            if self._sharing is not None and self._sharing.holds_findings_of(trial):
-                self.submit(tag, msgspec.json.encode(trial))
-            else:
-                withdrawn.append(tag)
+        """Take back the trials that have not started, and return their tags. The runner asks when time runs out."""
+        withdrawn = self._current.withdraw()
+        for tag in withdrawn:
+            self._unanswered.remove(tag)
         return withdrawn
 
     def occupied_s(self, tag: Tag) -> float | None:
@@ -169,7 +143,6 @@ def choose_live(
     name: str,
     wait_s: float | None,
     floor: bool = True,
-    shares: bool = True,
     progress: Callable[[str], None] = lambda text: None,
 ) -> Executor:
     """Return the executor for live trials like ``samples``.
@@ -187,4 +160,4 @@ def choose_live(
             failing.callback(trials.close)
             with trials.session.holding(demand_of(max(apart, key=lambda trial: trial.nodes))):
                 failing.pop_all()
-    return Live(trials, jobs, bundle, samples, shares=shares)
+    return Live(trials, jobs, bundle, samples)

@@ -329,7 +329,6 @@ class Phases(Bookkeeping):
                 name=self.description.name,
                 wait_s=options.wait_s,
                 floor=options.floor,
-                shares=not self.searches,
                 progress=self.progress.phase,
             )
 

@@ -328,8 +328,8 @@ class Cpus(msgspec.Struct, frozen=True, kw_only=True):
         nodes_per_process: the most nodes in one process; 0 in results up to release 0.3.0.
         cluster: all CPUs that Ray had, in use or not; 0 in those results too.
         after_lost_host: Ray granted none because it had yet to notice a lost host, and not because of other work.
-        shared_by: the light trials that ran on these CPUs at once, including this one.
-        repeated_alone: a first attempt shared the CPUs and was disturbed, so this one had them to itself.
+        shared_by: the trials that ran on these CPUs at once. It exceeds 1 only in results of release 0.7.0.
+        repeated_alone: in those results, a first attempt shared the CPUs and was disturbed, so this one ran alone.
     """
 
     processes: int

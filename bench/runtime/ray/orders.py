@@ -331,8 +331,7 @@ class Greeting(msgspec.Struct, frozen=True):
 
     ``machine`` tells whether two processes share a clock; ``now`` is its CLOCK_MONOTONIC, ``born`` the same when the
     process was ready to take orders. ``bench`` is the file from which it imported this package, ``code`` the version of
-    the whole package (:func:`bench.support.provenance.code_version`) or empty. ``start_s`` is the CPU time that its
-    start took.
+    the whole package (:func:`bench.support.provenance.code_version`) or empty.
     """
 
     pid: int
@@ -344,4 +343,3 @@ class Greeting(msgspec.Struct, frozen=True):
     now: int
     code: str = ""
     born: int = 0
-    start_s: float = 0.0

@@ -9,7 +9,6 @@ interrupts a phase that hangs. The requests come from *generators*, the hosts th
 judged. :mod:`bench.runtime.sim.run` takes a simulated trial through the same phases.
 """
 
-import math
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from functools import partial
@@ -75,12 +74,7 @@ _decode = msgspec.msgpack.decode
 
 
 class LiveRun:
-    """One live trial. It waits for a leader, runs the load with faults, checks liveness, and collects the record.
-
-    Attributes:
-        meet: blocks until the other trials that share this trial's CPUs have reached the same phase. It is None if the
-            trial shares no CPUs.
-    """
+    """One live trial. It waits for a leader, runs the load with faults, checks liveness, and collects the record."""
 
     def __init__(
         self,
@@ -98,7 +92,6 @@ class LiveRun:
         self.supervisor = supervisor
         self.progress = progress
         self.models = models
-        self.meet: Callable[[], None] | None = None
         self.timing = timing_of(trial, family)
         zones = zones_of(trial.network, supervisor.servers, supervisor.clients)
         self.injector = Injector(supervisor, trial.seed, zones)
@@ -137,18 +130,10 @@ class LiveRun:
         self.progress("starting nodes")
         self.watch.enter("starting nodes", CREATE_S + 3 * ANSWER_S)
         workers = self.supervisor.take_processes(spares)
-        self._wait_for_others()
-        self.watch.enter("starting nodes", CREATE_S + 3 * ANSWER_S)
         self.supervisor.start(workers)
         self.injector.slow_machines()
         if where := self.supervisor.whereabouts():
             self.progress(where)
-
-    def _wait_for_others(self) -> None:
-        """Wait for the trials on the same CPUs. Their own watchdogs bound that wait."""
-        if self.meet is not None:
-            self.watch.enter("waiting for the trials on the same CPUs", math.inf)
-            self.meet()
 
     def settle(self) -> None:
         """Wait until the cluster has its first leader, so that the first election is not measured as an outage."""
@@ -173,7 +158,6 @@ class LiveRun:
         trial, supervisor, injector = self.trial, self.supervisor, self.injector
         if trial.workload.preload:
             self._write_every_key()
-        self._wait_for_others()
         self.watch.enter("starting the load", 3 * ANSWER_S)
         start = self._start = self._announce_load_start()
         starts = supervisor.recorders.begin(start)
@@ -206,7 +190,6 @@ class LiveRun:
         self.injector.end_slow_machines()
         record = self._collect(start, load_end, liveness_failure)
         record.rested, record.early_end = rested, early_end
-        self._wait_for_others()
         return record
 
     def _write_every_key(self) -> None:

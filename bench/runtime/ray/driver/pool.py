@@ -39,7 +39,6 @@ class Pool:
     Attributes:
         reserved: the Ray node of each CPU that the present trial holds; empty if it may use any machine.
         lost: Ray nodes that are not to be used.
-        start_s: the CPU seconds that the latest process took to start.
     """
 
     def __init__(self, cluster: Cluster, lost: set[str] | None = None, name: str = "session") -> None:
@@ -48,7 +47,6 @@ class Pool:
         self.signals = Signals()
         self.reserved: Sequence[str] = ()
         self.lost = set() if lost is None else lost
-        self.start_s = 1.0
         self._name = name
         self._machine = machine_id()
         self._free: list[Worker] = []
@@ -242,7 +240,7 @@ class Pool:
                 raise HarnessError(
                     f"Ray restarted a process of {worker.place.name} on another machine, without its disk"
                 )
-            worker.greeting, self.start_s = greeting, greeting.start_s
+            worker.greeting = greeting
             if worker.place.node:
                 shipping.same_code(greeting.code, code_version(), worker.place.name)
             worker.here = worker.place.machine == self._machine and _can_signal(greeting.pid)

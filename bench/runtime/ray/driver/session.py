@@ -47,8 +47,6 @@ class RaySession:
         partial_history: if the last trial failed, the history that its generators had recorded until about 50 ms before
             the failure.
         turnaround_s: the seconds between the last two trials, spent on ending one and booting the nodes of the next.
-        meet: waits for the trials that share this session's CPUs, if there are any. A trial calls it before its nodes
-            boot, before its load, and before it replaces its dead processes.
     """
 
     def __init__(
@@ -87,7 +85,6 @@ class RaySession:
         self.recovered: dict[str, int] = {}
         self.turnaround_s: float | None = None
         self.partial_history: History | None = None
-        self.meet: Callable[[], None] | None = None
         self._teardown_s: float | None = None
         self._floors: dict[int, Floor] = {}
         self._floors_from_disk: set[int] = set()
@@ -230,7 +227,6 @@ class RaySession:
         promised = family.models(server_config, client_config, trial.nodes, kind_of(trial.workload, family).name)
         run_type = ProgramRun if supervisor.runs_programs else LiveRun
         run = run_type(trial, family, server_config, supervisor, show_progress, promised)
-        run.meet = self.meet
         follower: Follower | None = None
         try:
             with run.watched():

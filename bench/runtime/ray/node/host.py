@@ -8,7 +8,6 @@ import gc
 import os
 import shutil
 import sys
-import time
 from collections import Counter
 from collections.abc import Awaitable, Callable, Sequence
 from contextlib import suppress
@@ -108,8 +107,7 @@ class Host:
             await answer_time(ip, port, lambda: None if self._stage is None else self._stage.plan.token)
         node = ray.get_runtime_context().get_node_id() if ray.is_initialized() else ""
         here, code = str(Path(__file__).parents[3] / "__init__.py"), code_version() if verified else ""
-        now, start_s = monotonic_ns(), time.process_time()
-        return _encode(Greeting(os.getpid(), ip, port, self._machine, node, here, now, code, self._born, start_s))
+        return _encode(Greeting(os.getpid(), ip, port, self._machine, node, here, monotonic_ns(), code, self._born))
 
     def _hub(self) -> Hub:
         return Nobody() if self._stage is None else self._stage.wires
