@@ -10,7 +10,6 @@ from ..support.collector import infrequent_gc
 from ..support.options import EXPLAIN_HELP, LOCAL_PATH, TRUST_HELP, option, verb
 
 if TYPE_CHECKING:
-    from ..summary.explanation import Explanation
     from ..sweep import Row, SweepResult
     from ..trial import Result
     from ..trial.record import RunRecord
@@ -20,8 +19,10 @@ PICTURES = (".pdf", ".svg", ".png")
 HELP = """Write the report of RUN: the folder of a sweep, study, run or answer, the JSON of a run, part of a name in
 runs/, latest, or the URI of a sweep or study.
 
-Several sweeps are joined in one report. Whatever differs between them becomes an axis, and trials from other machines
-or other code are never pooled.
+Several RUNs give one report. Those that ask the same question of the same kind of trials are joined: whatever differs
+between them becomes an axis, and trials from other machines or other code are never pooled. Any other sweep, study or
+run gets its own section, below a summary of all answers. The summary is also printed, and the exit code is the worst
+of all sections.
 
 The report is one HTML file that needs no network. With --markdown there is report.md beside it, with its plots as PNG
 files in figures/, to be put into a README.
@@ -48,6 +49,7 @@ Examples:
   bench report 1a2b3c4d --markdown
   bench report latest --explain           with where the time of requests goes
   bench report runs/raft runs/paxos       both in one report, runs/raft+paxos.html
+  bench report grid study live            a summary, and a section for each
   bench report latest --trial 5f0c2a9e    the page of one trial
   bench report latest --out table.tex     the table, for a paper
   bench report latest --out history.txt   the history, for grep
@@ -81,7 +83,7 @@ def command(
 ) -> int:
     """Find the run, render it, say where."""
     from ..errors import UsageError
-    from ..report.sources import load, load_joined, source_of
+    from ..report.sources import is_answer, load, load_holding, load_joined, source_of
     from ..results import mirror, single_runs
     from ..results.files import check_not_stored
 
@@ -96,13 +98,18 @@ def command(
         raise UsageError("which RUN? Give latest, its folder, or part of its name in runs/ ('bench list runs')")
     as_table = _is_table(out, markdown, key)
     source = source_of(runs[0])
+    as_history = out is not None and out.suffix.lower() == ".txt"
     if explain:
-        _check_explained(source, key is not None or as_table or (out is not None and out.suffix.lower() == ".txt"))
+        _check_explained(list(map(source_of, runs)), key is not None or as_table or as_history)
     if out is not None:
         check_not_stored(out, *map(source_of, runs))
-    joined = load_joined(runs) if len(runs) > 1 else None
+    if len(runs) > 1 and not (as_table or as_history or key is not None):
+        from .report_whole import report_several
+
+        return report_several(runs, out, markdown=markdown, explain=explain, trust=trust)
+    joined = None if len(runs) == 1 else load_joined(runs) if key is None else load_holding(key, runs)
     folder = joined.folder if joined else source if source.is_dir() else source.parent
-    if out is not None and out.suffix.lower() == ".txt":
+    if out is not None and as_history:
         if markdown:
             raise UsageError(f"--out {out} would get only the history: with --markdown, give a name that ends in .html")
         click.echo(mirror.shown(_write_history(joined or load(source), key, out, trust)))
@@ -110,14 +117,14 @@ def command(
     if key is not None:
         click.echo(mirror.shown(_write_trial(source, joined, key, out, trust)))
         return 0
-    target = out or (single_runs.RUNS / f"{folder.name}.html" if joined else folder / "report.html")
+    target = out or folder / "report.html"
     check_writable(target)
     mirror.check_writable(target)
 
     if as_table:
         click.echo(mirror.shown(_write_table(source, joined, target)))
         return 0
-    if joined is None and _is_answer(source):
+    if is_answer(source):
         if markdown:
             raise UsageError("--markdown is for sweeps, studies and runs: an answer has report.html and answer.json")
         from ..report.pages import answer
@@ -125,42 +132,21 @@ def command(
 
         click.echo(str(write_page(answer.page(answer.load(folder), folder), target)))
         return 0
-    from ..report import render
-    from ..spec.command import command_of
+    from .report_whole import write_whole
 
-    result = joined or load(source)
-    explanation = _explanation(result, trust) if explain else None
-    written = [render(result, target, again=command_of, explanation=explanation)]
-    if markdown:
-        from ..report.pages.markdown import write_markdown
-
-        text_file = target.parent / f"{target.stem}.md"
-        written.append(write_markdown(result, text_file, explanation=explanation))
-    mirror.push(target)
-    for file in written:
-        click.echo(mirror.shown(file))
+    write_whole([load(source)], target, markdown=markdown, explain=explain, trust=trust)
     return 0
 
 
-def _check_explained(source: Path, partial: bool) -> None:
+def _check_explained(sources: list[Path], partial: bool) -> None:
     """Raise :class:`UsageError` unless the whole report of a run or a sweep is asked for."""
     from ..errors import UsageError
+    from ..report.sources import is_answer
 
     if partial:
         raise UsageError("--explain adds a section to the whole report: leave out --trial, and name an .html file")
-    if (source / "study.json").is_file() or _is_answer(source):
+    if all((source / "study.json").is_file() or is_answer(source) for source in sources):
         raise UsageError("--explain is for runs and sweeps, not for studies and answers: sweep these settings")
-
-
-def _explanation(result: SweepResult, trust: bool) -> Explanation:
-    """Explain the trials, and print what was found."""
-    from ..summary.explanation import explain_sweep
-    from .progress import progress
-
-    with progress(quiet=False) as say:
-        found = explain_sweep(result, say, trust=trust)
-    click.echo(f"{found}\n")
-    return found
 
 
 def _is_table(out: Path | None, markdown: bool, key: str | None) -> bool:
@@ -186,22 +172,18 @@ def _is_table(out: Path | None, markdown: bool, key: str | None) -> bool:
     return extension in FORMATS
 
 
-def _is_answer(source: Path) -> bool:
-    return (source / "answer.json").is_file() or source.name == "answer.json"
-
-
 def _write_table(source: Path, joined: SweepResult | None, target: Path) -> Path:
     """Write the first table of a report in the format that the file's extension names."""
     from ..errors import UsageError
     from ..report.pages import answer
     from ..report.pages.first_screen import Opening
     from ..report.render import kept_in, write_page
-    from ..report.sources import load
+    from ..report.sources import is_answer, load
     from ..report.tables.table_files import FORMATS
     from ..results import mirror
 
     folder = source if source.is_dir() else source.parent
-    if joined is None and _is_answer(source):
+    if joined is None and is_answer(source):
         top = Opening("", table=answer.load(folder).table)
     else:
         result = joined or load(source)

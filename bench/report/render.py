@@ -257,6 +257,7 @@ def page(
     write: bool = True,
     again: violations.Again | None = None,
     explanation: Explanation | None = None,
+    framed: bool = True,
 ) -> str:
     """The HTML of the report.
 
@@ -266,10 +267,9 @@ def page(
         write: whether files for ``bench replay`` may be written to the folder.
         again: returns the command that repeats a trial. The report shows it beside violations.
         explanation: where the time of its requests went.
+        framed: if false, the head, the styles and the scripts are left to the report of which this is a section.
     """
     top = kept.opening(result)
-    summary = summarize(result)
-    disturbed = sum(count_disturbed(group, summary.measures) for group in summary.groups if group.runtime == "ray")
     first_plots, figures = _placed_plots(result, kept, top)
     trial = single_trial.only(result)
     ran = model.ran(row.result for row in result.rows) or not result.rows
@@ -288,7 +288,7 @@ def page(
         harmful=result.harmful,
         harm=harm.total_table(result),
         details=(*kept.details, *top.details),
-        badges=model.totals(result) + [(f"▲ {disturbed:,} disturbed", "amber")] * bool(disturbed),
+        badges=badges_of(result, top),
         first_plots=first_plots,
         figures=figures,
         stages=stage_table(trial) if trial is not None and trial.stages else None,
@@ -322,9 +322,17 @@ def page(
         folder=result.folder.name,
         date=str(provenance.get("time", ""))[:10],
         home=HOME,
+        framed=framed,
     )
     long_parts = LongParts(result, top, broken)
     return fitted(lambda room: str(render_with(**long_parts.within(room))))
+
+
+def badges_of(result: SweepResult, top: Opening) -> list[tuple[str, str]]:
+    """Return the text and the look of each badge below the answer."""
+    summary = summarize(result)
+    disturbed = sum(count_disturbed(group, summary.measures) for group in summary.groups if group.runtime == "ray")
+    return model.totals(result) + [(f"▲ {disturbed:,} disturbed", "amber")] * bool(disturbed)
 
 
 def _placed_plots(result: SweepResult, kept: Kept, top: Opening) -> tuple[list[Drawn], list[Drawn]]:

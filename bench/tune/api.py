@@ -415,7 +415,7 @@ def _execute(study: Study, options: TuneOptions, script: str, path: Path | None)
     if target is not None:
         publishing.publish(study, options, stored, target)
         print(f"published: {os.path.relpath(target.folder)}")
-    return worst_exit([exit_code(result), EXIT_VIOLATION if live is not None and live.violations else EXIT_VALID])
+    return exit_code(result, live)
 
 
 def _warn(study: Study, options: TuneOptions) -> None:
@@ -463,7 +463,8 @@ def _live(study: Study, result: StudyResult, folder: Path, options: TuneOptions)
         progress.close()
 
 
-def exit_code(result: StudyResult) -> int:
-    """1 after a violation of safety, 70 after a failure, and otherwise that of its goal."""
-    codes = [EXIT_VIOLATION] * bool(result.violations) + [EXIT_HARNESS] * bool(result.failed)
+def exit_code(result: StudyResult, live: LiveResult | None = None) -> int:
+    """1 after a violation of safety, also in ``live`` trials, 70 after a failure, and otherwise that of its goal."""
+    codes = [EXIT_VIOLATION] * bool(result.violations or (live and live.violations))
+    codes += [EXIT_HARNESS] * bool(result.failed)
     return worst_exit([*codes, outcome_of(result).value])

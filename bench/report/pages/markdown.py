@@ -13,7 +13,7 @@ from ...support.atomic import write_file
 from ..plotting.panels import panels as first_panels
 from ..plotting.panels import standard_panels
 from ..plotting.pictures import on_white
-from ..render import OWN, Kept, draw_png, kept_in, provenance_of
+from ..render import OWN, Kept, draw_png, kept_in, provenance_of, write_page
 from ..sentences import live, setup, single_trial
 from ..sentences.basis import ESTIMATES
 from ..tables import explained, flagged, model
@@ -42,13 +42,21 @@ def write_markdown(
         UsageError: it cannot be written.
     """
     kept = kept_in(result.folder) if kept is None else kept
+    return write_page(with_figures(result, out, Path(FOLDER), kept, explanation), out)
+
+
+def with_figures(result: SweepResult, out: Path, address: Path, kept: Kept, explanation: Explanation | None) -> str:
+    """Write the figures into the folder at ``address``, which is relative to the file ``out``, and return the Markdown.
+
+    Raises:
+        UsageError: they cannot be written.
+    """
+    folder = out.parent / address
     try:
-        figures = _figures(result, kept, out.parent / FOLDER)
-        where = "" if explanation is None else _explained(explanation, out.parent / FOLDER)
-        write_file(out, text(result, kept, figures) + where)
+        figures = [(title, caption, f"{address}/{name}") for title, caption, name in _figures(result, kept, folder)]
+        return text(result, kept, figures) + ("" if explanation is None else _explained(explanation, folder, address))
     except OSError as error:
         raise UsageError(f"the report cannot be written to {out}: {error.strerror}") from None
-    return out
 
 
 def text(result: SweepResult, kept: Kept, figures: Sequence[tuple[str, str, str]] = ()) -> str:
@@ -130,13 +138,13 @@ def _results(result: SweepResult) -> list[str]:
     return [*parts, f"▲ {plain(bound)}" * bool(bound)]
 
 
-def _explained(found: Explanation, folder: Path) -> str:
+def _explained(found: Explanation, folder: Path, address: Path) -> str:
     """The section on where the time goes, with its bars drawn into the folder."""
     parts = [f"### {explained.TITLE}", *map(plain, found.notes)]
     for number, (part, panel) in enumerate(zip(explained.parts(found), explained.panels(found), strict=True)):
         parts += [table(part.table), *map(plain, part.sentences)]
         if draw_png(panel, target := folder / f"split-{number}.png"):
-            parts.append(f"![{plain(panel.title)}]({FOLDER}/{target.name})")
+            parts.append(f"![{plain(panel.title)}]({address}/{target.name})")
     for title, pair in explained.examples(found):
         parts.append(folded(title, [f"{plain(each.title)}\n\n{table(each.steps)}" for each in pair]))
     return "\n" + "\n\n".join(parts) + "\n"
@@ -164,7 +172,7 @@ def _code(words: str) -> str:
 
 
 def _figures(result: SweepResult, kept: Kept, folder: Path) -> list[tuple[str, str, str]]:
-    """Draw what can be drawn again, and copy what was drawn when the sweep ended."""
+    """Draw the plots again, or copy those of the script. Return the title, the caption and the file name of each."""
     folder.mkdir(parents=True, exist_ok=True)
     made = []
     for number, (title, caption, svg) in enumerate(kept.figures):
@@ -176,13 +184,13 @@ def _figures(result: SweepResult, kept: Kept, folder: Path) -> list[tuple[str, s
             write_file(target, on_white(svg))
         elif source.resolve() != target.resolve():
             write_file(target, source.read_bytes())
-        made.append((title, caption, f"{FOLDER}/{target.name}"))
+        made.append((title, caption, target.name))
     for number, panel in enumerate(first_panels(result)):
         target = folder / f"benchmark-{number}.png"
         if draw_png(panel, target):
-            made.append((panel.title, panel.caption, f"{FOLDER}/{target.name}"))
+            made.append((panel.title, panel.caption, target.name))
     for number, panel in enumerate(standard_panels(result, curves=not kept.figures)):
         target = folder / f"general-{number}.png"
         if draw_png(panel, target):
-            made.append((panel.title, panel.caption, f"{FOLDER}/{target.name}"))
+            made.append((panel.title, panel.caption, target.name))
     return made

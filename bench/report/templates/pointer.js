@@ -50,7 +50,8 @@ document.addEventListener("click", (event) => {
 });
 
 // bench serve, which puts a link to its list of runs into the page, draws the page of any trial on request.
-if (document.querySelector(".eyebrow a")) {
+// A report with sections lies in no run's folder, so it has no such pages.
+if (document.querySelector("body:not(.sectioned) .eyebrow a")) {
   for (const key of document.querySelectorAll(".listing tbody td:first-child:not(:has(a))")) {
     const { textContent } = key;
     key.replaceChildren(Object.assign(document.createElement("a"), { href: `trial-${textContent}.html`, textContent }));

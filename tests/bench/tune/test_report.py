@@ -71,6 +71,6 @@ def test_two_whole_numbers_get_a_heat_map_of_every_setting(tmp_path: Path) -> No
 def test_a_study_is_neither_joined_nor_compared_nor_resumed_as_a_sweep(timeouts: StudyRun) -> None:
     folder = str(timeouts.folder)
     sweep = ["sweep", "raft", "--runtime", "sim", "--jobs", "1", "--out", folder]
-    for words in (["report", folder, folder], ["compare", folder, folder], sweep):
+    for words in (["report", folder, "--out", "table.csv", folder], ["compare", folder, folder], sweep):
         done = CliRunner().invoke(main, words)
         assert done.exit_code == 2 and "study" in done.output
