@@ -26,7 +26,8 @@ LOOSE_ENDS = """(() => {
   const ids = [...document.querySelectorAll("[id]")].map((each) => each.id), loose = [];
   for (const element of document.querySelectorAll(".run > :not(.run-title) *")) {
     for (const { name, value } of element.attributes) {
-      const [, id] = value.match(name == "data-for" ? /(.+)/ : name.endsWith("href") ? /^#(.*)/ : /url\\(#(.+?)\\)/) ?? [];
+      const reference = name == "data-for" ? /(.+)/ : name.endsWith("href") ? /^#(.*)/ : /url\\(#(.+?)\\)/;
+      const [, id] = value.match(reference) ?? [];
       if (id !== undefined && document.getElementById(id)?.closest(".run") !== element.closest(".run")) loose.push(id);
     }
   }
