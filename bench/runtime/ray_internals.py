@@ -5,14 +5,17 @@ This file imports nothing of quorumbench, because tests also load it in environm
 """
 
 import logging
+import runpy
 import sys
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from functools import partial
 from subprocess import Popen
 from types import ModuleType
 from typing import Any
 
 OBJECT_STORE = 80 * 2**20
+WORKER_MODULE = "ray._private.workers.default_worker"
 
 
 @contextmanager
@@ -54,14 +57,40 @@ def automatic_start() -> tuple[ModuleType, str]:
     return auto_init_hook, "auto_init_ray"
 
 
-def start_head(folder: str, job_config: Any, cpus: int) -> None:
+@contextmanager
+def _starting(worker_script: str | None) -> Iterator[None]:
+    """A context in which a new head starts its workers with this script, and has no autoscaler and no log monitor.
+
+    A local Ray neither grows nor forwards logs, and each of the two processes takes half a second of CPU time to start.
+    """
+    from ray._private import parameter
+
+    original = parameter.RayParams
+    lean = partial(original, worker_path=worker_script, no_monitor=True, include_log_monitor=False)
+    setattr(parameter, "RayParams", lean)  # noqa: B010
+    try:
+        yield
+    finally:
+        setattr(parameter, "RayParams", original)  # noqa: B010
+
+
+def run_worker(arguments: list[str]) -> None:
+    """Be a worker with the arguments that the raylet gave, in a process that has imported :data:`WORKER_MODULE`."""
+    script = sys.modules[WORKER_MODULE].__file__
+    assert script is not None
+    sys.argv = [script, *arguments]
+    runpy.run_path(script, run_name="__main__")
+
+
+def start_head(folder: str, job_config: Any, cpus: int, worker_script: str | None = None) -> None:
     """Start a local Ray that keeps its files in ``folder``, and connect this process to it.
 
-    It has ``cpus`` CPUs. Ray's own count ignores the process's affinity, as ``taskset`` and Slurm set it.
+    It has ``cpus`` CPUs. Ray's own count ignores the process's affinity, as ``taskset`` and Slurm set it. The raylet
+    starts a worker by running ``worker_script``, or else Ray's own.
     """
     import ray
 
-    with without_dashboard():
+    with without_dashboard(), _starting(worker_script):
         ray.init(
             "local",
             num_cpus=cpus,

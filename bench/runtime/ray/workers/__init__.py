@@ -2,4 +2,5 @@
 
 Read :mod:`.cluster` first, which starts a local Ray or joins a running one. :mod:`.access` checks the address and the
 token, :mod:`.shipping` sends the code, and :mod:`.calls` calls several actors with a timeout.
+:mod:`.forks` makes the workers of a local Ray.
 """

@@ -20,9 +20,10 @@ from ...address import not_connected, probe
 from ...embedded import job_config, own_token, short_folder, unbroken
 from ...joining import join
 from ...ray_internals import start_head, without_automatic_start
-from ..machine import janitor
+from ..machine import forking, janitor
 from ..machine.bootstrap import disk_folder
 from . import access
+from .forks import ForkServer
 
 ENVIRONMENT = {
     "RAY_USAGE_STATS_ENABLED": "0",
@@ -121,6 +122,7 @@ class Cluster:
         self.folder = Path(tempfile.mkdtemp(prefix="qb-", dir=_disk_folder()))
         self.janitor.tell(f"folder {self.folder}")
         self._ray_folder: Path | None = None
+        self._forks: ForkServer | None = None
         self._stderr: QuietStderr | None = None
         self._environment: dict[str, str | None] = {}
         self._unsilence: Callable[[], None] | None = None
@@ -144,6 +146,10 @@ class Cluster:
             own_token()
         if quiet:
             self._stderr = QuietStderr(self.folder / "stderr")
+        if address is None and not connected:  # the server imports Ray while this process does
+            self._ray_folder = Path(tempfile.mkdtemp(prefix="qbr", dir=short_folder()))
+            self.janitor.tell(f"folder {self._ray_folder}")
+            self._forks = ForkServer(self._ray_folder)
 
         self._unsilence = ray_internals.silence_worker_reports()  # here processes are killed on purpose
         self._guards.enter_context(without_automatic_start())
@@ -152,8 +158,6 @@ class Cluster:
         if address is None:
             self.embedded = True
             self.ip = "127.0.0.1"
-            self._ray_folder = Path(tempfile.mkdtemp(prefix="qbr", dir=short_folder()))
-            self.janitor.tell(f"folder {self._ray_folder}")
         else:
             address = access.find(address)
             access.check(address)
@@ -161,7 +165,7 @@ class Cluster:
         try:
             with unbroken():
                 if address is None:
-                    start_head(str(self._ray_folder), job_config(), usable_cores())
+                    start_head(str(self._ray_folder), job_config(), usable_cores(), forking.__file__)
                 else:
                     join(address, job_config=job_config() if self.embedded else None)
         except ConnectionError as error:
@@ -179,6 +183,8 @@ class Cluster:
         """Whether the connection stands and, of a Ray that this process started, the processes run."""
         ray = sys.modules.get("ray")
         if ray is None or not ray.is_initialized():
+            return False
+        if self._forks is not None and not self._forks.alive():
             return False
         return all(each.poll() is None for each in ray_internals.started_processes("raylet", "gcs_server"))
 
@@ -213,6 +219,9 @@ class Cluster:
         if self._owned and ray is not None and ray.is_initialized():
             ray.shutdown()
         self._owned = False
+        if self._forks is not None:
+            self._forks.close()
+            self._forks = None
         for pid, when in self.ray_pids.items():
             if when and janitor.started(pid) == when:
                 with contextlib.suppress(OSError):
