@@ -9,7 +9,9 @@ The first final read has the same time limit as the liveness phase. Running out 
 just have fewer reads to judge.
 """
 
+import math
 from collections import deque
+from itertools import count
 from typing import Any, Literal
 
 import msgspec
@@ -30,6 +32,10 @@ reader from ever reaching the end of a log's partition."""
 MOST = 2_000
 """The maximum number of objects to read. If more were written, an evenly spaced sample is read, because reading all of
 them could take as long as the load did."""
+MOST_READERS = 32
+"""The number of reads in flight up to which a final read may widen."""
+QUEUEING = 2
+"""A read that takes this many times as long as the quickest has waited in a queue, so more at once would not help."""
 
 
 class Order(msgspec.Struct, frozen=True):
@@ -55,17 +61,22 @@ class FinalRead:
     A runtime calls :meth:`probe` for a client's next read, and :meth:`goes_on` with each result. A client reads one
     object to its end, which may take many reads, and then takes the next from a shared queue. In workloads whose every
     replica must be read, each client has a queue of its own with all objects.
+
+    A client may have several *readers*, each with one read in flight (:meth:`further_reader`). A client's first reader
+    has the client's number, and the others' numbers leave the same remainder when divided by the number of clients.
     """
 
     def __init__(self, load: Load, copies: int = 1) -> None:
         self._load = load
+        self._began: dict[int, int] = {}  # when each reader's latest read began
+        self._quickest = math.inf
         targets = load.unread()
         self._sample = targets[:: -(-len(targets) // MOST)]
         self._everywhere = load.next_round()
         self._shared = deque(target for target in self._sample for _ in range(copies))
         self._own: dict[int, deque[Target]] = {}  # each client's queue, if every client reads every object
         self._filler = self._sample[0]
-        self._reading: dict[int, tuple[Target, list[Any]]] = {}  # each client's object, and its results so far
+        self._reading: dict[int, tuple[Target, list[Any]]] = {}  # each reader's object, and its results so far
         self._answered = False
 
     def _queue_of(self, client: int) -> deque[Target]:
@@ -74,24 +85,38 @@ class FinalRead:
             self._own[client] = deque(self._sample)
         return self._own.get(client, self._shared)
 
-    def probe(self, client: int, now: int) -> tuple[int, Any]:
-        """Start the client's next read, and return its (operation, request).
+    def probe(self, reader: int, now: int) -> tuple[int, Any]:
+        """Start the reader's next read, and return its (operation, request).
 
-        A client with no object left reads the first one again, because the runtime expects answers from every client.
+        A reader with no object left reads the first one again, because the runtime expects answers from every client.
         """
-        if client not in self._reading and self._queue_of(client):
-            self._reading[client] = (self._queue_of(client).popleft(), [])
-        return self._load.read(self._reading[client][0] if client in self._reading else self._filler, client, now)
+        if reader not in self._reading and self._queue_of(reader):
+            self._reading[reader] = (self._queue_of(reader).popleft(), [])
+        self._began[reader] = now
+        target = self._reading[reader][0] if reader in self._reading else self._filler
+        return self._load.read(target, reader % self._load.clients, now)
 
-    def goes_on(self, client: int, result: Any) -> bool:
-        """Record the result of the client's read, and return whether that client has more to read."""
+    def further_reader(self, answered: int, now: int) -> int | None:
+        """Return a new reader for the client of one that has just been answered, or None if none would help.
+
+        One read per client mostly waits for the network. So the final read widens while its reads meet no queue.
+        """
+        took = now - self._began[answered]
+        self._quickest = min(self._quickest, took)
+        readers = len(self._began)
+        if took > QUEUEING * self._quickest or readers >= min(MOST_READERS, len(self._shared)):
+            return None
+        return next(each for each in count(answered, self._load.clients) if each not in self._began)
+
+    def goes_on(self, reader: int, result: Any) -> bool:
+        """Record the result of the reader's read, and return whether that reader has more to read."""
         self._answered = True
-        if client in self._reading:
-            results = self._reading[client][1]
+        if reader in self._reading:
+            results = self._reading[reader][1]
             results.append(result)
             if not self._load.has_more(result) or results[-PATIENCE:] == [result] * PATIENCE:
-                del self._reading[client]
-        return client in self._reading or bool(self._queue_of(client))
+                del self._reading[reader]
+        return reader in self._reading or bool(self._queue_of(reader))
 
     def seen(self, order: Order, kind: Kind, healed: int) -> Seen:
         """Return the outcome of the final read, once it is over. ``healed`` is when the load ended, in ns."""

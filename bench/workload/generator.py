@@ -234,6 +234,11 @@ class Load:
         return self._builder
 
     @property
+    def clients(self) -> int:
+        """The number of clients of all generators together."""
+        return self._all_clients
+
+    @property
     def open_count(self) -> int:
         """Operations under way."""
         return len(self._open)

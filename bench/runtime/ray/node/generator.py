@@ -29,7 +29,7 @@ from ....workload import preload, recovered
 from ....workload.closed import ClosedLoad, Reply
 from ....workload.final import FinalRead, Order, Seen, final_read
 from ....workload.generator import Part
-from ....workload.loads import kind_of, make_load
+from ....workload.loads import REGISTER, kind_of, make_load
 from ...phases import PROBES
 from ..machine.alarm import Alarm
 from ..machine.hostclock import monotonic_ns
@@ -97,8 +97,10 @@ class Generator:
         self._final: FinalRead | None = None
         keys = trial.workload.keys_to_preload
         self._preload = preload.Preload(self.load, keys, part) if trial.workload.preload else None
-        self._probes: set[int] = set()  # operations of the liveness phase that are in flight
+        self._probes: dict[int, int] = {}  # the client, or the final read's reader, of each probe in flight
         self._probes_left: dict[int, int] = {}
+        # The clients of an open loop take several requests at once, and reads of registers are independent.
+        self._final_read_widens = not self._closed_loop and self._kind.name == REGISTER
         self._served: asyncio.Event = asyncio.Event()
         self._caught_up = asyncio.Event()  # unset while overdue operations wait for their start
         self._caught_up.set()
@@ -208,7 +210,8 @@ class Generator:
         begun: tuple[int, Any] | None
         if self._probing:
             begun = (self._final or self.load).probe(client, now)
-            self._probes.add(begun[0])
+            self._probes[begun[0]] = client
+            client %= self.load.clients
         else:
             begun = self.load.start(client, intended, now)
             if not self._closed_loop:
@@ -235,7 +238,7 @@ class Generator:
             self._start_next_operation(client)
         elif self._probing and client >= 0:
             if self._preload is None:
-                self._on_probe_reply(operation, outcome, client)
+                self._on_probe_reply(operation, outcome)
             else:
                 self._on_key_written(self._preload, operation, outcome, client)
         return None
@@ -268,16 +271,24 @@ class Generator:
         if self._closed_load is not None:
             self._closed_load.settle()
 
-    def _on_probe_reply(self, operation: int, outcome: Outcome, client: int) -> None:
+    def _on_probe_reply(self, operation: int, outcome: Outcome) -> None:
         """Record that an operation has ended in the liveness phase."""
-        if operation in self._probes:  # otherwise it began before this probe, and proves nothing
-            self._probes.remove(operation)
-            if type(outcome) is Ok and not (self._final and self._final.goes_on(client, outcome.value)):
-                self._probes_left[client] -= 1
-            if self._probes_left[client] > 0:
-                self._start_next_operation(client)
-            elif all(left <= 0 for left in self._probes_left.values()):
-                self._served.set()
+        if (reader := self._probes.pop(operation, None)) is None:
+            return  # it began before this probe, and proves nothing
+        if type(outcome) is Ok:
+            if not (self._final and self._final.goes_on(reader, outcome.value)):
+                self._probes_left[reader] -= 1
+            elif self._final_read_widens and self._probes_left[reader] > 0:
+                self._widen(self._final, reader)
+        if self._probes_left[reader] > 0:
+            self._start_next_operation(reader)
+        elif all(left <= 0 for left in self._probes_left.values()):
+            self._served.set()
+
+    def _widen(self, final: FinalRead, answered: int) -> None:
+        if (reader := final.further_reader(answered, self._now())) is not None:
+            self._probes_left[reader] = 1
+            self._start_next_operation(reader)
 
     def refused(self, operation: int) -> None:
         """Record that the client died before it received the operation."""
@@ -285,11 +296,12 @@ class Generator:
         assert following is None, "nobody is there to be asked"
 
     def _start_next_operation(self, client: int) -> None:
-        """Start the client's next operation in a closed loop or in the liveness phase."""
+        """Start the next operation of a client in a closed loop or the liveness phase, or of a final read's reader."""
         now = self._now()
-        if self._ended or (not self._probing and now >= self._duration):
+        is_wanted = client in self._probes_left if self._probing else now < self._duration
+        if self._ended or not is_wanted:
             return
-        if self._clients[client].engine is None:
+        if self._clients[client % self.load.clients].engine is None:
             self._alarm.at(monotonic_ns() + RETRY, self._start_next_operation, client)
         else:
             self._begin(client, now, now)
@@ -303,8 +315,7 @@ class Generator:
             if self._preload is not None:
                 self._preload.ended(operation, Info("the client died"))
             elif operation in self._probes or (self._closed_loop and not self._probing):
-                self._probes.discard(operation)
-                self._alarm.at(monotonic_ns() + 1, self._start_next_operation, number)
+                self._alarm.at(monotonic_ns() + 1, self._start_next_operation, self._probes.pop(operation, number))
 
     # --- the end -----------------------------------------------------------------------------------------------------
 
@@ -341,10 +352,10 @@ class Generator:
                 self._final = final
                 self._probing = True
                 self._served.clear()
-                for client in self._probes_left:
+                for client in self._mine:
                     self._start_next_operation(client)
                 await self._served.wait()
-        late = [self._clients[client].name for client, left in self._probes_left.items() if left > 0]
+        late = [self._clients[client].name for client in self._mine if self._probes_left[client] > 0]
         self._probes_left = dict.fromkeys(self._probes_left, 0)
         return late
 

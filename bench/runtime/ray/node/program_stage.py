@@ -36,6 +36,7 @@ class ProgramGenerator(Generator):
         super().__init__(trial, *arguments)
         self._settings = settings_of(trial)
         self._one_at_a_time = trial.workload.kind == KAFKA or not self._settings.failover
+        self._final_read_widens &= not self._one_at_a_time
         self._unsent = 0
 
     def _begin(self, client: int, intended: int, now: int) -> None:
