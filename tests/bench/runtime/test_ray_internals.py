@@ -15,6 +15,8 @@ NAMES = (
     "ray._private.node:Node.start_api_server",
     "ray._private.auto_init_hook:enable_auto_connect",
     "ray._private.auto_init_hook:auto_init_ray",
+    "ray._private.parameter:RayParams",
+    "ray._private.workers.default_worker",
     "ray._private.worker:_global_node",
     "ray._private.worker:print_to_stdstream",
     "ray._private.services:canonicalize_bootstrap_address",
@@ -34,6 +36,11 @@ def test_a_node_lists_its_processes_and_init_takes_a_folder() -> None:
     node, init = map(pkgutil.resolve_name, ("ray._private.node:Node", "ray:init"))
     assert "all_processes" in node.__static_attributes__
     assert "_temp_dir" in inspect.getsource(init)
+
+
+def test_a_node_takes_the_script_of_its_workers_and_can_omit_its_monitors() -> None:
+    taken = inspect.signature(pkgutil.resolve_name("ray._private.parameter:RayParams")).parameters
+    assert {"worker_path", "no_monitor", "include_log_monitor"} <= taken.keys()
 
 
 def test_no_other_module_uses_a_private_name() -> None:

@@ -1,4 +1,4 @@
-"""Host processes, kept between trials: creating one costs a second of CPU time, reusing one some milliseconds."""
+"""Host processes, kept between trials: creating one costs up to a second of CPU time, reusing one some milliseconds."""
 
 import contextlib
 import os
