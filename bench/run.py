@@ -33,6 +33,7 @@ from .trial.collecting import collected
 from .trial.ending import ended_at
 from .trial.messages import keep_recording
 from .trial.record import RunRecord
+from .trial.sample import current_listener, listening
 from .trial.timing import timing_of
 
 if TYPE_CHECKING:
@@ -206,7 +207,9 @@ def _with_burst(
         single=False,  # recording messages would lower the throughput
         requests=burst_requests(burst.workload),
     )
-    ran = subject.run(burst, subject.prepare(burst), means)
+    listener = current_listener()
+    with listening(listener and (lambda sample: listener(msgspec.structs.replace(sample, burst=True)))):
+        ran = subject.run(burst, subject.prepare(burst), means)
     result = with_burst(light, _judged(subject, ran, None))
     return result, record if result.burst is not None else ran.record
 

@@ -32,7 +32,7 @@ from ..trial.record import RunRecord
 from ..trial.remedies import notes
 from ..units import exact_duration, plural
 from . import hooks
-from .progress import progress
+from .progress import progress, watched
 from .seed_search import Found, hunt, wanted
 
 if TYPE_CHECKING:
@@ -117,9 +117,17 @@ def execute(
             if output.store and trial.runtime == "ray":
                 folder = begin(trial)  # what clients see is kept there while the trial goes
             history = None if folder is None else folder / HISTORY
-            result, record = run_trial(
-                trial, address=address, progress=say, history=history, visit=visit, wait=wait, floor=floor, single=True
-            )
+            with watched(trial, folder, say) as enter:
+                result, record = run_trial(
+                    trial,
+                    address=address,
+                    progress=enter,
+                    history=history,
+                    visit=visit,
+                    wait=wait,
+                    floor=floor,
+                    single=True,
+                )
     except HarnessError as error:
         kept = None if folder is None else keep_partial(folder, error.history)
         if kept is None:

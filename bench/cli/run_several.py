@@ -29,7 +29,7 @@ from ..support.bundle.copies import Copy
 from ..trial import Result
 from ..units import listed
 from .execute import Output, print_explanation
-from .progress import progress
+from .progress import progress, watched
 
 COLUMNS = ("", "operations/s", "p50", "p99", "unavailable", "longest wait for a write", "verdict")
 UNLIMITED = 1000
@@ -61,14 +61,11 @@ def run_beside(
     for trial in wanted:
         if not output.quiet and (text := announcement([trial])):
             console(to_stderr=True).print(f"note: {trial.protocol}: {text}", soft_wrap=True, highlight=False)
-        with progress(output.quiet) as say:
-            result, record = run_trial(
-                trial,
-                address=address,
-                wait=wait,
-                floor=floor,
-                progress=lambda text, trial=trial: say(f"{trial.protocol}: {text}"),  # type: ignore[misc]
-            )
+        with (
+            progress(output.quiet) as say,
+            watched(trial, None, lambda text, trial=trial: say(f"{trial.protocol}: {text}")) as enter,  # type: ignore[misc]
+        ):
+            result, record = run_trial(trial, address=address, wait=wait, floor=floor, progress=enter)
         if output.store:
             result, folder = keep(result, record.history, None, record)
             if (copy := Copy.of(result.protocol, result.provenance)).path and not output.quiet:

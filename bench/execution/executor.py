@@ -1,10 +1,11 @@
 """What the runner needs of a place where trials run. Trials and results travel as JSON."""
 
 from abc import ABC, abstractmethod
-from collections.abc import Hashable
+from collections.abc import Callable, Hashable
 from typing import NamedTuple
 
 from ..errors import HarnessError
+from ..trial.sample import Sample
 
 RETRIES = 2
 """How often a lost trial runs again before it becomes a failed row."""
@@ -42,11 +43,13 @@ class Executor(ABC):
         name: says where, for people.
         workers: trials that can run at once now.
         wanted: trials that have yet to be submitted, as far as the runner knows. A cluster may grow by that.
+        sampled: called during :meth:`collect`, from any thread, with each sample of a live trial and the trial's tag.
     """
 
     name: str
     workers = 1
     wanted = 0
+    sampled: Callable[[Tag, Sample], None] = staticmethod(lambda tag, sample: None)
 
     @property
     def slots(self) -> int:

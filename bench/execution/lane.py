@@ -1,6 +1,7 @@
 """The process that drives live trials for :class:`.lanes.Lanes`, and the orders that it takes."""
 
-from contextlib import ExitStack
+import threading
+from contextlib import ExitStack, suppress
 from multiprocessing.connection import Connection
 from typing import TYPE_CHECKING, Any, NamedTuple
 
@@ -12,6 +13,7 @@ from ..runtime import receiving
 from ..runtime.joining import join
 from ..support.hidden import remember
 from ..trial import Floor, Trial
+from ..trial.sample import listening
 from .live import LiveTrials, run_granted
 from .worker import run_one, signed, start_worker
 
@@ -57,8 +59,17 @@ class Order(msgspec.Struct, frozen=True):
 
 
 def drive(pipe: Connection, way: Way | None, entry: str, bundle: bytes) -> None:
-    """Run live trials until the other end of the pipe is closed. Each answer also names the machines that were lost."""
+    """Run live trials until the other end of the pipe is closed. Each answer also names the machines that were lost.
+
+    The samples of a trial go through the same pipe, before its answer.
+    """
     start_worker()
+    sending = threading.Lock()  # samples come from another thread
+
+    def send(message: object) -> None:
+        with sending, suppress(BrokenPipeError):  # the next read finds that the other end is closed
+            pipe.send(message)
+
     with ExitStack() as stack:
         try:
             receiving.install(bundle)
@@ -66,13 +77,14 @@ def drive(pipe: Connection, way: Way | None, entry: str, bundle: bytes) -> None:
         except (HarnessError, UsageError) as error:
             pipe.send(str(error))  # its stderr is hidden with Ray's
             return
+        stack.enter_context(listening(send))
         while True:
             try:
                 order = msgspec.json.decode(pipe.recv_bytes(), type=Order)
             except EOFError:
                 return
             if session is None:
-                pipe.send((signed(run_one(order.trial, entry)), False, set()))
+                send((signed(run_one(order.trial, entry)), False, set()))
                 continue
             session.pool.lost.update(order.lost)
             remember(order.hidden)
@@ -80,7 +92,7 @@ def drive(pipe: Connection, way: Way | None, entry: str, bundle: bytes) -> None:
             if result.cpus is not None:
                 cpus = msgspec.structs.replace(result.cpus, side_by_side=True, after_lost_host=order.ray_is_behind)
                 result = msgspec.structs.replace(result, cpus=cpus)
-            pipe.send((signed(result), result.error is not None, session.pool.lost - order.lost))
+            send((signed(result), result.error is not None, session.pool.lost - order.lost))
 
 
 def _joined(way: Way) -> RaySession:

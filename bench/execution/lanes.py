@@ -23,6 +23,7 @@ from ..support.bundle.contents import Bundle
 from ..trial import Floor, Trial
 from ..trial.demand import NOTHING, Demand
 from ..trial.programs import hidden_values
+from ..trial.sample import Sample
 from .executor import RETRIES, Answer, Done, Executor, Lost, Tag
 from .lane import Order, drive, way_to
 from .live import LiveTrials
@@ -229,8 +230,11 @@ class Lanes(Executor):
         self._occupied_s.clear()
         for pipe in wait(list(self._lanes), timeout_s):
             assert isinstance(pipe, Connection)
-            said = _received(pipe)
             lane = self._lanes[pipe]
+            if isinstance(said := _received(pipe), Sample):
+                if lane.job is not None:
+                    self.sampled(lane.job.tag, said)
+                continue
             job, lane.job = lane.job, None
             answer = self._answer(pipe, said)
             if job is None:

@@ -13,6 +13,7 @@ from ..runtime.calibration import keep
 from ..subject import subject_of
 from ..subject.actors import floor_of
 from ..trial import Floor, Result, Trial
+from ..trial.sample import listening
 from .cluster import has_cluster
 from .executor import Done, Lost
 from .losses import Losses
@@ -87,7 +88,8 @@ class LiveTrials(Here):
             return []
         tag, trial = self.waiting.popleft()
         lost = len(self.session.pool.lost)
-        result = self._attempt(msgspec.json.decode(trial, type=Trial))
+        with listening(partial(self.sampled, tag)):
+            result = self._attempt(msgspec.json.decode(trial, type=Trial))
         answer = msgspec.json.encode(result)
         if result.error is None:
             return [(tag, answer)]

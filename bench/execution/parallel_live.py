@@ -88,7 +88,7 @@ class Live(Executor):
         If Ray has died under the lanes, it is restarted with the serial executor. All unanswered trials are then
         returned as lost, so that the runner submits them again.
         """
-        self._current.wanted = self.wanted
+        self._current.wanted, self._current.sampled = self.wanted, self.sampled
         try:
             done = self._current.collect(timeout_s)
         except HarnessError as error:

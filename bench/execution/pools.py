@@ -20,6 +20,7 @@ from ..runtime.sending import Sender
 from ..support.bundle.contents import Bundle
 from ..support.platforms import is_linux, usable_cores
 from ..support.waiting import EMPTY_FACTOR, limits, no_worker
+from ..trial.sample import listening
 from .cluster import all_reserved, check_simulation, connect, has_cluster
 from .executor import RETRIES, ClusterLost, Done, Executor, Lost, Tag
 from .losses import Losses
@@ -66,7 +67,8 @@ class Here(Executor):
         if not self.waiting:
             return []
         tag, trial = self.waiting.popleft()
-        return [(tag, self.work(trial, self.entry))]
+        with listening(partial(self.sampled, tag)):
+            return [(tag, self.work(trial, self.entry))]
 
     def close(self) -> None:
         """See :class:`Executor`."""

@@ -22,11 +22,14 @@ from dataclasses import dataclass
 import msgspec
 
 from ..assessment.assess import failed
+from ..results.grid import Point, describe
 from ..results.store import Row
 from ..support.pace import Abandoned, watching
 from ..trial import Result, Trial, burst
+from ..trial.sample import Sample
 from .executor import RETRIES, Answer, Executor, Lost, Tag
 from .losses import announcement
+from .monitor import Monitor
 from .plan import Job, Plan
 from .preloads import live_preload_s
 from .recorder import Recorder
@@ -54,14 +57,18 @@ def _run_tasks[T](
     executor: Executor,
     started: Callable[[T], None] = lambda _: None,
     withdrawn: Callable[[], list[Tag]] = list,
+    sampled: Callable[[T, Sample], None] = lambda item, sample: None,
+    ended: Callable[[T], None] = lambda _: None,
 ) -> Iterator[list[tuple[_Task[T], Answer]]]:
     """Submit tasks, and yield batches of finished ones until none is running and ``take`` has no more.
 
     ``take`` receives the number of running tasks, and returns the next task or None. ``withdrawn`` returns the tasks
-    that it has just taken back from the executor.
+    that it has just taken back from the executor. ``sampled`` receives the samples of live trials, and ``ended`` each
+    task that has stopped running, even if it was lost and will run again.
     """
     running: dict[Tag, _Task[T]] = {}
     tags = itertools.count()
+    executor.sampled = lambda tag, sample: sampled(running[tag].item, sample)
     while True:
         while len(running) < executor.slots and (task := take(len(running))) is not None:
             running[tag := next(tags)] = task
@@ -73,14 +80,15 @@ def _run_tasks[T](
         if not running:
             return
         finished = []
-        for ended, answer in executor.collect(POLL_S):
-            task = running[ended]
+        for done, answer in executor.collect(POLL_S):
+            task = running[done]
+            ended(task.item)
             if isinstance(answer, Lost) and (answer.blameless or task.reruns < RETRIES):
                 task.reruns += 1
-                executor.submit(ended, task.encoded)
+                executor.submit(done, task.encoded)
             else:
-                task.occupied_s = executor.occupied_s(ended)
-                finished.append((running.pop(ended), answer.answer if isinstance(answer, Lost) else answer))
+                task.occupied_s = executor.occupied_s(done)
+                finished.append((running.pop(done), answer.answer if isinstance(answer, Lost) else answer))
         yield finished
 
 
@@ -136,6 +144,8 @@ class Runner[J: Job]:
 
     Attributes:
         took: the mean duration of a trial in seconds, for each runtime.
+        monitor: receives the samples of the live trials that are running.
+        label: names the cell of a point for the monitor.
     """
 
     def __init__(
@@ -143,6 +153,8 @@ class Runner[J: Job]:
     ) -> None:
         self.recorder = recorder
         self.took = {"sim": Mean(), "ray": Mean()}
+        self.monitor = Monitor()
+        self.label: Callable[[Point], str] = describe
         self._finished, self._remark = finished, remark
         self._lost_hosts: list[str] = []  # the next row stores them
 
@@ -195,15 +207,23 @@ class Runner[J: Job]:
             if time.monotonic() > max(budget.cuts, heard + OVERRUN_S):
                 raise Abandoned
 
+        def sampled(item: tuple[str, J], sample: Sample) -> None:
+            key, job = item
+            self.monitor.add(key, self.label(job.point) or job.trial.protocol, job.trial.seed, sample)
+
+        batches = _run_tasks(
+            take, active, lambda item: started(item[1]), withdrawn, sampled, lambda item: self.monitor.end(item[0])
+        )
         try:
             with watching(check_time):  # a trial in this process keeps the loop from looking
-                for finished in _run_tasks(take, active, lambda item: started(item[1]), withdrawn):
+                for finished in batches:
                     self._store(finished, plan, active)
                     running, heard = running - len(finished), time.monotonic() if finished else heard
                     check_time()
         except Abandoned:
             queue.give_up(running)
         finally:
+            self.monitor.end_all()
             self.recorder.flush()
         return queue.over_budget
 

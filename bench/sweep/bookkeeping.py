@@ -64,6 +64,7 @@ class Bookkeeping:
         self.deadline = None if options.budget_s is None else self.began + options.budget_s
         ends = None if options.exact else self.deadline
         self.board = Board(self.cells, description.metric, self.seeds, self.live, deadline=ends, began=self.began)
+        self.board.monitor.run = self.folder.path.name
         self.progress: Progress
         self.runner: Runner[CellJob]
         self._executor: Executor | None = None
@@ -205,7 +206,7 @@ class Bookkeeping:
         if self.searches:
             self._just_finished = [job for job, _ in batch]
             return
-        self.board.remaining_s = self._estimate_remaining_s()
+        self.board.expect(self._estimate_remaining_s())
         for job, row in batch:
             self.progress.finished(job.cell, row.result)
 
@@ -226,16 +227,19 @@ class Bookkeeping:
             self.board.race = text
             self.progress.note(text)
 
+    def _trials_left(self, runtime: str) -> int:
+        """Count the requested trials of a runtime that have not finished."""
+        seeds = self.precision.first if self.precision is not None else self.seeds
+        return sum(
+            max(0, self.live * cell.lives - tally.live if runtime == "ray" else cell.of(seeds) - tally.sim)
+            for cell, tally in zip(self.cells, self.board.tallies, strict=True)
+        )
+
     def _estimate_remaining_s(self) -> float | None:
         """Estimate the seconds until all requested trials are done, from the trials of this invocation."""
         seconds = 0.0
-        seeds = self.precision.first if self.precision is not None else self.seeds
-        for runtime, wanted in (("ray", self.live), ("sim", seeds)):
-            left = sum(
-                max(0, wanted * cell.lives - tally.live if runtime == "ray" else cell.of(wanted) - tally.sim)
-                for cell, tally in zip(self.cells, self.board.tallies, strict=True)
-            )
-            if not left:
+        for runtime in ("ray", "sim"):
+            if not (left := self._trials_left(runtime)):
                 continue
             if runtime == "sim" and not self.runner.took[runtime].count:
                 return None

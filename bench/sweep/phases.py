@@ -40,6 +40,7 @@ from ..results.grid import Build, Cell, Point, describe
 from ..results.lock import alone
 from ..results.mirror import shown
 from ..results.result import SweepResult
+from ..results.running import State, StateFile
 from ..results.store import Description
 from ..runtime import gcs
 from ..spec.sweep_options import Options
@@ -150,7 +151,19 @@ class Phases(Bookkeeping):
             stack.callback(self._close_executor)
             self._check_hosts()
             with alone(self.folder.path):
-                return self._run()
+                self._open_folder()
+                with StateFile(self.folder.path, self._state) as state:
+                    result = self._run()
+                    if self.description.finished:
+                        state.remove()
+                return result
+
+    def _state(self) -> State:
+        """Return how far the sweep has come. Its total is unknown while a budget or the results may add trials."""
+        left = self._trials_left("ray") + self._trials_left("sim")
+        endless = self.seeds and self._endless
+        adds = self.precision is not None or self.options.decide or self._has_bounds
+        return self.board.state(None if endless or (adds and not left) else left)
 
     def _check_hosts(self) -> None:
         """Check the hosts before anything is run or written. A pool on a cluster checks them when it starts."""
@@ -194,8 +207,7 @@ class Phases(Bookkeeping):
             print(f"Each trial needs {load} of load, so the live ones need {in_words(total_s)} in a row.", flush=True)
 
     def _run(self) -> SweepResult:
-        """Open the folder, run all phases, and load the result from what was stored. The caller holds the lock."""
-        self._open_folder()
+        """Run all phases, and load the result from what was stored. The caller has locked and opened the folder."""
         for sentence in unused_axes(self.cells):
             print(sentence, flush=True)
         self._announce_preload()
@@ -209,6 +221,7 @@ class Phases(Bookkeeping):
         recorder.say = self.progress.note
         recorder.evidence = EvidenceStore(self.folder.path, self.options.evidence_mb, self._add_note)
         self.runner = Runner(recorder, self._finished, self._add_note)
+        self.runner.monitor = self.board.monitor
         interrupted = False
         try:
             self._reuse_stored_trials()
@@ -354,6 +367,8 @@ class Phases(Bookkeeping):
             assert self._live_executor is not None
             if self.searches:
                 return
+            if number == 1:
+                self.board.expect(self._estimate_remaining_s())
             if self._live_executor.slots == 1:
                 of = "" if _past_first_round(plan) else f" of {number + (plan.wanted() or 0)}"
                 again = f", repeating seed {job.trial.seed}, which the machine disturbed" * bool(job.attempt)
@@ -445,7 +460,7 @@ class Phases(Bookkeeping):
         if job in self._just_finished:
             executor = self._live_executor or self._executor
             each_s = self.runner.expected_s(job.trial) / (1 if executor is None else executor.workers)
-            self.board.remaining_s = plan.wanted() * each_s
+            self.board.expect(plan.wanted() * each_s)
             outcome = {None: "estimated the rate to start from", True: "held", False: "did not hold"}[probed.held]
             if probed.repeat_with:
                 more = f"{probed.repeat_with} generators" if job.trial.runtime == "ray" else "twice as many clients"

@@ -9,22 +9,28 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, Protocol, TextIO
 
 from ..checkers import harm as harms
+from ..execution.monitor import Monitor
 from ..metrics.catalog import LATENCIES, metric_of
 from ..metrics.declaration import RATE, SECONDS
 from ..results.columns import all_columns
 from ..results.figure import figure_of
 from ..results.grid import Cell, axis_title, show, spaced
 from ..results.harmed import unchecked
+from ..results.running import State
 from ..support.literal import printable
 from ..trial import Result, promises
+from ..trial.sample import Sample
 from ..units import plural
 
 if TYPE_CHECKING:
+    from rich.console import Group
     from rich.table import Table
 
 LINE_EVERY_S = 5.0
 LATEST = 12
 """The table of a study shows so many of its latest cells."""
+MOST_RUNNING = 8
+"""The terminal shows the samples of so many trials that run side by side."""
 
 
 @dataclass
@@ -102,10 +108,11 @@ class Board:
         seeds, live: trials wanted a cell; a budget may add more seeds.
         phase: what is going on, in a few words.
         deadline: monotonic time at which the budget ends, None without one.
-        remaining_s: estimate of the time left without a deadline.
+        remaining_s: estimate of the time left without a deadline, as of the monotonic time ``estimated``.
         ended: no more trials will come.
         race: during a race, which settings remain.
         searches: a study adds the cells as it goes.
+        monitor: has the samples of the live trials that are running.
     """
 
     cells: Sequence[Cell]
@@ -120,6 +127,8 @@ class Board:
     ended: bool = False
     race: str = ""
     searches: bool = False
+    estimated: float = field(default_factory=time.monotonic)
+    monitor: Monitor = field(default_factory=Monitor)
 
     def __post_init__(self) -> None:
         """One tally a cell."""
@@ -135,7 +144,22 @@ class Board:
         """Seconds until the end, as far as known."""
         if self.deadline is not None:
             return max(0.0, self.deadline - time.monotonic())
-        return self.remaining_s
+        return self.remaining_s and max(0.0, self.remaining_s - (time.monotonic() - self.estimated))
+
+    def expect(self, remaining_s: float | None) -> None:
+        """Set the estimate of the time left, which counts down from now on."""
+        self.remaining_s, self.estimated = remaining_s, time.monotonic()
+
+    def state(self, to_come: int | None, earlier: int = 0) -> State:
+        """Return the state for the run's folder.
+
+        Args:
+            to_come: the trials that have yet to finish, or None if that is unknown.
+            earlier: the finished trials that the tallies do not count.
+        """
+        done = earlier + self.done
+        total = None if to_come is None else done + to_come
+        return State(done=done, total=total, left_s=self.left_s, phase=self.phase, trials=self.monitor.trials())
 
     def headline(self) -> str:
         """Phase, trials, elapsed and remaining time, in one line."""
@@ -182,13 +206,22 @@ def _value(number: float, metric: str) -> str:
     return spaced(float(f"{number:.3g}")) if unit == SECONDS else f"{number:.4g}"
 
 
+def _running_line(cell: str, seed: int, sample: Sample) -> str:
+    return f"{cell}, seed {seed}: {sample}"
+
+
 class Lines:
-    """Plain lines: each live trial, and where the simulation stands every five seconds."""
+    """Plain lines: each live trial, a sample of a long one now and then, and the simulation every five seconds."""
 
     def __init__(self, board: Board, stream: TextIO | None = None) -> None:
         self.board = board
         self.stream = stream or sys.stdout
         self.last = -math.inf
+        board.monitor.show = self._sampled
+
+    def _sampled(self, cell: str, seed: int, sample: Sample) -> None:
+        if sample.is_logged:
+            self._print(f"[{time.monotonic() - self.board.began:5.1f} s] {_running_line(cell, seed, sample)}")
 
     def _print(self, text: str) -> None:
         print(printable(text), file=self.stream, flush=True)
@@ -246,7 +279,18 @@ class LiveTable:
         )
         self.live.start()
 
-    def _render(self) -> Table:
+    def _render(self) -> Group:
+        """Return the table, and below it the latest sample of each running trial, where a long table hides none."""
+        from rich.console import Group
+        from rich.text import Text
+
+        trials = self.board.monitor.trials()
+        lines = [_running_line(each.cell, each.seed, each.samples[-1]) for each in trials[:MOST_RUNNING]]
+        if len(trials) > MOST_RUNNING:
+            lines.append(f"and {plural(len(trials) - MOST_RUNNING, 'more trial')}")
+        return Group(self._table(), *map(Text, lines))
+
+    def _table(self) -> Table:
         from rich.table import Table
 
         board = self.board

@@ -1,8 +1,18 @@
-"""One second of a live trial that is still running, and its wording for the terminal, logs and pages."""
+"""One second of a live trial that is still running, its wording, and the listener that receives it.
+
+A trial is sampled only if it starts within :func:`listening`. So the many layers between a command and a runtime need
+not pass a listener on.
+"""
+
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
 
 import msgspec
 
-from ..units import plural
+from ..units import length_text, plural
+
+LOGGED_EVERY_S = 10
 
 
 class Sample(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
@@ -32,14 +42,20 @@ class Sample(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     leader: str | None = None
     burst: bool = False
 
+    @property
+    def is_logged(self) -> bool:
+        """Whether output that is not a terminal gets this sample. A short trial has none that it gets."""
+        return round(self.at_s) % LOGGED_EVERY_S == 0 and self.at_s < self.duration_s
+
     def __str__(self) -> str:
-        """Return a line such as ``3 of 10 s: 200 served/s, p99 4.1 ms, 0 errors, leader n2, faults: crash n1``."""
+        """Return a line such as ``load, 3 of 9 s: 200 served/s, p99 4 ms, 0 errors, leader n2, faults: crash n1``."""
         parts = []
         if self.served_per_s is not None:
             parts.append(f"{self.served_per_s:,.0f} served/s")
         if self.p99_s is not None:
             window_s = round(self.p99_window_s or 1)
-            parts.append(f"p99 {_latency(self.p99_s)}" + f" (last {window_s} s)" * (window_s > 1))
+            name = "p99 of served" if self.errors else "p99"  # a result's p99 counts errors as the slowest requests
+            parts.append(f"{name} {length_text(self.p99_s)}" + f" (last {window_s} s)" * (window_s > 1))
         if self.errors is not None:
             parts.append(plural(self.errors, "error"))
         if self.leader is not None:
@@ -50,5 +66,22 @@ class Sample(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         return f"{when}: {', '.join(parts)}" if parts else when
 
 
-def _latency(seconds: float) -> str:
-    return f"{seconds:.3g} s" if seconds >= 0.9995 else f"{seconds * 1e3:.3g} ms"
+type Listener = Callable[[Sample], None]
+"""Receives each sample of a trial. It may be called from any thread."""
+
+_LISTENER: ContextVar[Listener | None] = ContextVar("listener", default=None)
+
+
+@contextmanager
+def listening(listener: Listener | None) -> Iterator[None]:
+    """Pass the samples of the live trials that this thread runs meanwhile to a listener. None takes no samples."""
+    token = _LISTENER.set(listener)
+    try:
+        yield
+    finally:
+        _LISTENER.reset(token)
+
+
+def current_listener() -> Listener | None:
+    """Return the listener of the innermost :func:`listening`, or None if nobody listens."""
+    return _LISTENER.get()

@@ -6,6 +6,7 @@ import shlex
 import sys
 import time
 from collections.abc import Callable, Sequence
+from contextlib import ExitStack
 from dataclasses import replace
 from pathlib import Path
 
@@ -19,6 +20,7 @@ from ..results import mirror
 from ..results.grid import axis_title
 from ..results.lock import alone
 from ..results.result import SweepResult
+from ..results.running import StateFile
 from ..results.store import Description, RunFolder
 from ..results.study.live import LiveResult
 from ..results.study.phases import PHASE
@@ -104,15 +106,18 @@ class Tuning:
             others = len(measuring.kept) - reused
             unused = f"; {others:,} of other code versions are not reused" * bool(others)
             self.progress.note(f"resuming {measuring.folder}: {were(reused, 'trial')} already run{unused}")
-        try:
-            result = self._conclude(measuring)
-        except KeyboardInterrupt:
-            result = self._write(measuring, self.header)
-        except Abandoned:
-            result = self._write(measuring, msgspec.structs.replace(self.header, cut_short=True))
-        finally:
-            measuring.close()
-            self.progress.close()
+        self.progress.follow(measuring.runner, self.folder.name, len(measuring.current))
+        with StateFile(self.folder, self.progress.state) as state:
+            try:
+                result = self._conclude(measuring)
+                state.remove()
+            except KeyboardInterrupt:
+                result = self._write(measuring, self.header)
+            except Abandoned:
+                result = self._write(measuring, msgspec.structs.replace(self.header, cut_short=True))
+            finally:
+                measuring.close()
+                self.progress.close()
         return result
 
     def _open(self) -> None:
@@ -447,7 +452,8 @@ def _finished(study: Study, options: TuneOptions) -> tuple[StudyResult, Path] | 
 def _live(study: Study, result: StudyResult, folder: Path, options: TuneOptions) -> LiveResult:
     progress = Progress(replace(study, runtime="ray"), plain=options.plain, began=options.began)
     try:
-        with alone(folder):
+        with alone(folder), StateFile(folder, progress.state) as state, ExitStack() as stack:
+            stack.callback(state.remove)  # the study has finished, whatever becomes of its live trials
             return again_live(
                 study,
                 result,

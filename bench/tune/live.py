@@ -82,6 +82,7 @@ def again_live(
         remark=progress.note,
         repeats_live=True,
     )
+    progress.follow(measuring.runner, folder.name, len(measuring.current))
     with closing(measuring):
         text = f"measuring {len(chosen)} finalists and defaults live, {plural(trials, 'trial')} each"
         progress.phase(text, measuring.unknown(wanted))

@@ -111,7 +111,7 @@ class Measuring:
             done=dict.fromkeys(self.kept),
             say=remark,
         )
-        self._runner = Runner(recorder, self._stored, remark)
+        self.runner = Runner(recorder, self._stored, remark)
         self._executor: Executor | None = None
         self._ahead: set[str] = set()  # keys of trials that ran before the search asked for them
         self._longer: dict[bytes, int] = {}
@@ -191,7 +191,7 @@ class Measuring:
             self._run_all(jobs)
 
     def _run_all(self, jobs: Sequence[Job]) -> None:
-        if self._runner.run(Listed(jobs), lambda: self._start([job.trial for job in jobs]), self._budget):
+        if self.runner.run(Listed(jobs), lambda: self._start([job.trial for job in jobs]), self._budget):
             self._remark("The budget ended during a trial. Give a larger --budget, or a shorter --duration.")
             raise Abandoned
 
@@ -215,7 +215,7 @@ class Measuring:
     def run(self, plan: Plan[Job], points: Sequence[Point], ends: float) -> None:
         """Run a plan for these candidates until it ends, or until ``ends`` on the monotonic clock."""
         like = [job.trial for job in self._jobs([(point, seed) for point in points for seed in (1, 2)])]
-        self._runner.run(plan, lambda: self._start(like), Budget(ends))
+        self.runner.run(plan, lambda: self._start(like), Budget(ends))
 
     @property
     def workers(self) -> int:

@@ -4,7 +4,10 @@ import time
 
 import msgspec
 
-from ..results.grid import Cell
+from ..execution.plan import Job
+from ..execution.runner import Runner
+from ..results.grid import Cell, Point, describe
+from ..results.running import State
 from ..results.store import Row
 from ..sweep.progress import Board, Tally, make_progress
 from ..units import plural
@@ -34,11 +37,25 @@ class Progress:
         self._shown = make_progress(self._board, plain=plain or None)
         self._text, self._expected, self._done, self._since = "", 0, 0, time.monotonic()
         self._checked = False
+        self._reused = 0
+
+    def follow(self, runner: Runner[Job], run: str, reused: int) -> None:
+        """Show the live trials of a runner. ``run`` names the study's folder; ``reused`` counts stored trials."""
+        runner.monitor, runner.label = self._board.monitor, lambda point: describe(self._cell_of(point))
+        self._board.monitor.run, self._reused = run, reused
+
+    def state(self) -> State:
+        """Return how far the study has come. Only a phase with a known number of trials has a total."""
+        return self._board.state(max(0, self._expected - self._done) if self._expected else None, self._reused)
+
+    def _cell_of(self, point: Point) -> Point:
+        """Return the settings and the condition that a point of the search stands for."""
+        return self._study.set_to(point) | {name: point[name] for name in (*self._study.across, {})[0]}
 
     def phase(self, text: str, trials: int = 0) -> None:
         """Something else is going on now, with so many trials, if that is known."""
         self._text, self._expected, self._done, self._since = text, trials, 0, time.monotonic()
-        self._board.remaining_s = None
+        self._board.expect(None)
         self._shown.phase(text)
 
     def note(self, text: str) -> None:
@@ -48,7 +65,7 @@ class Progress:
     def finished(self, row: Row) -> None:
         """Count a trial."""
         if (cell := self._by_point.get(repr(row.point))) is None:
-            point = self._study.set_to(row.point) | {name: row.point[name] for name in (*self._study.across, {})[0]}
+            point = self._cell_of(row.point)
             cell = self._by_point[repr(row.point)] = Cell(len(self._cells), point, row.result.spec)
             self._board.tallies.append(Tally())
             self._cells.append(cell)
@@ -71,7 +88,7 @@ class Progress:
         self._estimate(tried, total)
 
     def _estimate(self, done: int, total: int) -> None:
-        self._board.remaining_s = (time.monotonic() - self._since) / done * max(0, total - done)
+        self._board.expect((time.monotonic() - self._since) / done * max(0, total - done))
 
     def close(self) -> None:
         """Leave the terminal as it was."""

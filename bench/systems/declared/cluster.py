@@ -239,6 +239,11 @@ class Cluster[S: Settings](Processes, Started):
         """A client for the workload ``lock``."""
         return await (self.system.holder or self.system.client)(self, number)
 
+    @property
+    def reports_leader(self) -> bool:
+        """Whether the system declares how to find its leader."""
+        return self.system.leader is not None
+
     async def leader(self, shard: str = "") -> str | None:
         """The member that leads a shard; in a system without elections, the first member while it runs."""
         if self.system.leader is None:

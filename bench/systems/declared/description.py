@@ -114,6 +114,11 @@ class Started(ABC):
     members: tuple[str, ...]
     load_over = False
 
+    @property
+    def reports_leader(self) -> bool:
+        """Whether :meth:`leader` asks the servers. Otherwise it only names the member at which such faults aim."""
+        return False
+
     @abstractmethod
     async def client(self, number: int) -> Asked:
         """A client; numbers spread clients over members."""

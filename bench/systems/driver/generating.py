@@ -13,6 +13,7 @@ import uvloop
 from ...runtime.ray.machine.alarm import Alarm
 from ...runtime.ray.node.generator import Generator
 from ...runtime.ray.orders import LoadReport
+from ...runtime.sampling import Tally
 from ...trial import Trial
 from ...workload.final import Order, Seen
 from ...workload.generator import Part
@@ -81,6 +82,10 @@ class Generating:
     async def probe(self, limit: int) -> list[str]:
         """See :class:`Generator`, here and below."""
         return await self.generator.probe(limit)
+
+    async def tally(self, since: int, until: int) -> Tally:
+        """The requests that ended in an interval of the load."""
+        return self.generator.tally(since, until)
 
     async def under_way(self) -> int:
         """How many requests have not ended yet."""

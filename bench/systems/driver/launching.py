@@ -16,9 +16,10 @@ from ...errors import UsageError
 from ...support.bundle.systems import Parcel
 from ...trial import Trial
 from ...trial.record import RunRecord
+from ...trial.sample import Sample, current_listener, listening
 from ...workload.loads import kind_of, make_load
 from ..declared.description import Description
-from ..processes.enclosure import Enclosure
+from ..processes.enclosure import Enclosure, Say
 from ..processes.keepers import HERE, Call
 from ..processes.machines import Machines
 from ..processes.rights import ask_for_rights
@@ -76,13 +77,21 @@ def _say_nothing(text: str) -> None:
     pass
 
 
+def _pass_on(say: Callable[[str], None], news: str | Sample) -> None:
+    """Pass on a phase or a sample of a trial that runs in a private network."""
+    if isinstance(news, str):
+        say(news)
+    elif (listener := current_listener()) is not None:
+        listener(news)
+
+
 def _on_machines(run: SystemRun, trial: Trial, history: Path | None) -> RunRecord:
     machines, began = run.machines or Machines(), time.monotonic()
     with occupied(machines, run) as warnings:
         if run.between.packets:
             given = Parcel.of(trial.protocol), trial, msgspec.structs.asdict(run.settings), machines, history
             with closing(Enclosure(machines.ask(HERE, "entrance", CLIENTS))) as enclosure:
-                record = enclosure.run(partial(_run_enclosed, *given), machines.call, run.say)
+                record = enclosure.run(partial(_run_enclosed, *given), machines.call, partial(_pass_on, run.say))
         else:
             record = run.run()
     record.warnings += warnings
@@ -97,11 +106,12 @@ def _run_enclosed(
     machines: Machines,
     history: Path | None,
     call: Call,
-    say: Callable[[str], None],
+    say: Say,
 ) -> RunRecord:
     """Run a trial in the child inside its private network, which finds the system by its name."""
     parcel.unpack()
     machines.call = call
     system = description_of(trial.protocol)
     family = family_of(system)
-    return SystemRun(trial, system, family, family.server_config(**given), say, machines, history).run()
+    with listening(say):
+        return SystemRun(trial, system, family, family.server_config(**given), say, machines, history).run()

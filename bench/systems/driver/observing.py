@@ -7,6 +7,8 @@ from ..declared.description import Started
 
 WATCH_S = 0.2
 """Seconds between two looks for the leader."""
+FRESH = 1_000_000_000
+"""The ns after which a look no longer says who leads. The next one may be waiting for a member that does not answer."""
 
 
 class Observer:
@@ -28,6 +30,7 @@ class Observer:
         self._named: set[tuple[str | None, ...]] = set()
         self._now = now
         self._terms: int | None = None
+        self._latest: tuple[int, str] | None = None  # when the last look ended, and whom it found
 
     async def begin(self) -> None:
         """Count the terms that have begun by the start of the load."""
@@ -38,10 +41,17 @@ class Observer:
         while True:
             now = self._now()
             leader = await self._group.leader()
+            self._latest = self._now(), leader or ""
             if leader is not None and (not self.leaders or self.leaders[-1][1] != leader):
                 self.leaders.append((now, leader))
             self._named.add((leader, *[await self._group.leader(shard) for shard in self._shards[1:]]))
             await asyncio.sleep(WATCH_S)
+
+    def current_leader(self) -> str | None:
+        """Return the leader's name. It is empty if none was found, and None without a recent look or elections."""
+        if self._latest is None or self._now() - self._latest[0] > FRESH or not self._group.reports_leader:
+            return None
+        return self._latest[1]
 
     @property
     def steady(self) -> bool:

@@ -27,6 +27,7 @@ from ...runtime.ray.node.generator import Generator
 from ...trial import MachineBias, Trial
 from ...trial.params import own_configs
 from ...trial.record import RunRecord
+from ...trial.sample import current_listener
 from ...trial.timing import timing_of
 from ...units import nanoseconds
 from ...workload.final import Order, Seen
@@ -49,6 +50,7 @@ from .network import TrialNetwork
 from .nodes import Connection, connect_all
 from .observing import Observer
 from .patience import with_patience
+from .polling import poll
 from .power import needs_disks
 from .recording import record_of, whereabouts
 from .roll_call import RollCall
@@ -295,6 +297,8 @@ class SystemRun:
         self.generator.start(self.started)
         self._wait(self._of_others("start", self.started))
         self.go(self.observer.watch())
+        if (listener := current_listener()) is not None:
+            self.go(poll(self, self._others, listener))
         for fault in self.faults:
             begins = self.started + fault.at - self.injector.notice(fault)
             self._alarm.at(begins, lambda fault=fault: self.go(self.injector.fire(fault)))

@@ -23,7 +23,8 @@ from ...errors import HarnessError, UsageError
 from .children import start_child
 from .keepers import Call
 
-Say = Callable[[str], None]
+Say = Callable[[Any], None]
+"""Passes news of the trial, which must be picklable, from the child to its parent."""
 
 END_S = 30.0
 """Seconds that an interrupted child may take to end its servers."""

@@ -164,12 +164,15 @@ class Crew:
         calls = {name: ref for name, ref in calls.items() if self.running(self.placements[name])}
         for patience_s in (LOOK_S, LEADER_S):
             left_s = max(0.0, asked + self.effects.round_trip / 1e9 + patience_s - time.monotonic())
-            found: list[NodeStatus] = []
-            for answer in answers(calls, left_s, "who leads", strict=False).values():
-                found += msgspec.msgpack.decode(answer, type=list[NodeStatus])
-            if leaders := [status for status in found if status.leads and status.name not in self.down]:
-                return max(leaders, key=lambda status: (status.term, status.name)).name
+            if leader := self.leader_among(answers(calls, left_s, "who leads", strict=False).values()):
+                return leader
         return None
+
+    def leader_among(self, statuses: Iterable[bytes]) -> str | None:
+        """The leader in the highest term, by these answers of hosts to ``status``."""
+        found = (status for each in statuses for status in msgspec.msgpack.decode(each, type=list[NodeStatus]))
+        leaders = [status for status in found if status.leads and status.name not in self.down]
+        return max(leaders, key=lambda status: (status.term, status.name)).name if leaders else None
 
     def wait_for_mark(self, name: str, timeout_s: float, *, by_all: bool = False) -> bool:
         """Whether a server makes that mark in time; with ``by_all``, whether each does."""

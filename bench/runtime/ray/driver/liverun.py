@@ -31,6 +31,7 @@ from ....trial import Trial
 from ....trial.ending import ended_at
 from ....trial.leader_region import place_leader
 from ....trial.record import RunRecord
+from ....trial.sample import current_listener
 from ....trial.timing import timing_of
 from ....workload.final import Order, Seen
 from ....workload.loads import kind_of
@@ -48,6 +49,7 @@ from ...phases import (
     settling,
 )
 from ...preloading import preload
+from ...sampling import Sampler
 from ..machine.hostclock import monotonic_ns
 from ..orders import HostReport, NodeReport
 from ..workers.calls import answered, answers
@@ -55,6 +57,7 @@ from .collecting import add_messages, fetch_reports, record_of
 from .effects import ANSWER_S
 from .ending import run_load
 from .faults import Injector
+from .polling import Poller
 from .pool import CREATE_S
 from .spares import spares_for
 from .supervisor import Supervisor
@@ -103,6 +106,7 @@ class LiveRun:
         self._detector_waits: list[tuple[int, int, bool]] = []  # (begin, end, whether there was enough time)
         self._start = 0  # the start of the load, in ns on CLOCK_MONOTONIC
         self._first_leader = ""
+        self._poller: Poller | None = None
         self._preloaded: dict[str, NodeReport] = {}  # the nodes' reports after preloading
 
     @contextmanager
@@ -164,18 +168,23 @@ class LiveRun:
         answers(supervisor.ask_generators("start_load", starts), ANSWER_S, "to start the load")
         for fault in self.faults:
             injector.schedule(fault, start)
+        if (listener := current_listener()) is not None:
+            self._poller = Poller(injector, self.watch, Sampler(trial, has_leader=bool(self._first_leader)), listener)
+            self._poller.start()
         last_second = -1
         self.watch.enter("the load", trial.duration / 1e9 + CREATE_S)  # a restart may have to wait for a new process
 
         def show_progress(now: int) -> None:
             nonlocal last_second
             second = max(0, (now - start) // 1_000_000_000)
-            if second > last_second:
+            if second > last_second and (listener is None or not second):  # a sample tells the time too
                 last_second = second
                 self.progress(f"load, {second} of {trial.duration / 1e9:g} s")
 
         # The generator stops at the end by itself, even if the last fault took longer.
         load_end = run_load(trial, supervisor, injector, start, show_progress)
+        if self._poller is not None:
+            self._poller.stop()
         early_end = load_end if load_end < trial.duration else 0
         trial = self.trial = ended_at(trial, early_end)
         self.progress("liveness")
@@ -229,6 +238,8 @@ class LiveRun:
     def end(self) -> None:
         """Release the trial's processes and files, whichever phase it reached."""
         self.injector.over = True
+        if self._poller is not None:
+            self._poller.close()
         for worker in self.watch.silent:
             if worker.alive:
                 self.supervisor.pool.kill(worker)

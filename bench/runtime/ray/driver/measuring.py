@@ -19,6 +19,7 @@ import msgspec
 
 from ....trial import DelayError, Floor, Trial
 from ....trial.demand import anywhere
+from ....trial.sample import listening
 from ....workload.presets import PRESETS
 from ....workload.spec import Workload
 from ..links.raylink import dump_handle
@@ -344,7 +345,8 @@ def _null_rate(
     over += f", {exchanges} requests per operation" if exchanges > 1 else ""
     say(f"the null protocol{over}, {clients} client{'s' if clients > 1 else ''}")
     trial = _null_trial(clients, lengths, link, exchanges)
-    completed, start = session.run(trial).history.completed, round(lengths.null_warmup * 1e9)
+    with listening(None):  # whoever listens waits for the samples of another trial
+        completed, start = session.run(trial).history.completed, round(lengths.null_warmup * 1e9)
     counted = int(((completed >= start) & (completed < trial.duration)).sum())
     return 2 * exchanges * counted / (lengths.null - lengths.null_warmup)
 

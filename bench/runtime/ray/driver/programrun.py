@@ -113,6 +113,8 @@ class ProgramRun(LiveRun):
             self._start = monotonic_ns()
             self.supervisor.recorders.begin(self._start)
         self.injector.over = True
+        if self._poller is not None:
+            self._poller.stop()
         record = self._collect(self._start, max(1, min(monotonic_ns() - self._start, self.trial.duration)), "")
         record.cut_short = "it ended when a program broke the protocol"
         return record

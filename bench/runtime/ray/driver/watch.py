@@ -55,6 +55,9 @@ class Watch:
         self._main = threading.current_thread() is threading.main_thread()
         self._phase, self._limit_s, self._deadline = "", 0.0, float("inf")
         self._asked: dict[str, tuple[Worker, Any, int]] = {}  # place -> process, question, looks it has been open for
+        self._offered: dict[
+            str, tuple[Worker, Any]
+        ] = {}  # place -> process, a call that serves as its next question
         self._raylet = raylet_pid() if supervisor.pool.cluster.embedded else 0
         self._over = threading.Event()
         self._lock = threading.Lock()  # held while interrupting, so that nothing is interrupted after close()
@@ -66,6 +69,10 @@ class Watch:
         """Note that the trial enters another phase, which has to be over in ``limit_s`` and some grace."""
         self._phase, self._limit_s = phase, limit_s + GRACE_S
         self._deadline = time.monotonic() + self._limit_s
+
+    def take_as_beat(self, place: str, worker: Worker, call: Any) -> None:
+        """Wait for the answer to this call in place of the next heartbeat, which spares the process a call."""
+        self._offered[place] = worker, call
 
     def cause(self) -> str:
         """Why a trial failed, if the watchdog knows it better than the code that noticed; else empty."""
@@ -115,7 +122,8 @@ class Watch:
             before = self._asked.get(placement.name)
             try:
                 if before is None or before[0] is not worker or ray.wait([before[1]], timeout=0)[0]:
-                    self._asked[placement.name] = (worker, worker.actor.beat.remote(), 0)
+                    called, call = self._offered.pop(placement.name, (None, None))
+                    self._asked[placement.name] = (worker, call if called is worker else worker.actor.beat.remote(), 0)
                     continue
             except Exception:  # Ray itself is gone; the next call reports that
                 continue

@@ -16,7 +16,7 @@ from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
 from importlib import import_module
 from time import process_time_ns
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import msgspec
 
@@ -36,6 +36,9 @@ from ..machine.hostclock import monotonic_ns
 from ..orders import LoadReport
 from .local import LocalNode
 from .saving import DETAILS, ENDED, FAILURES, UP_TO
+
+if TYPE_CHECKING:
+    from ...sampling import Tally
 
 RETRY = 50_000_000
 """Nanoseconds after which a closed loop tries again if its client is down."""
@@ -76,6 +79,9 @@ class Generator:
     ) -> None:
         # The final read's np.unique would import this while requests are open, and so add to their latency.
         import_module("numpy.ma")
+        from ...sampling import tally_of  # the hosts of servers need none of the metrics that it imports
+
+        self._tally_of = tally_of
         max_open = in_flight(trial, family).of(part, trial.workload.clients)
         arguments: dict[str, Any] = {"max_open": max_open, "part": part, "ahead": True, "params": trial.params}
         self.load = make_load(trial.workload, trial.seed, trial.duration, family, faults=trial.faults, **arguments)
@@ -137,6 +143,10 @@ class Generator:
                 break
             await asyncio.sleep(recovered.STEP / 1e9)
         return self._duration
+
+    def tally(self, since: int, until: int) -> Tally:
+        """Return the requests that ended in an interval of the load, for a sample of the running trial."""
+        return self._tally_of(self.load, since, until)
 
     def _load_ended(self) -> None:
         if not self._cpu:  # a load that was shortened has two alarms

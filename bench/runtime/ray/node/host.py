@@ -374,6 +374,11 @@ class Host:
         assert self.stage.generator is not None
         return await self.stage.generator.end_once_recovered(since)
 
+    async def tally(self, since: int, until: int) -> Any:
+        """See :meth:`.generator.Generator.tally`."""
+        assert self.stage.generator is not None
+        return self.stage.generator.tally(since, until)
+
     async def probe(self, limit: int) -> list[str]:
         """Run the liveness phase: each client completes some operations; returns those not served in ``limit`` ns."""
         assert self.stage.generator is not None
