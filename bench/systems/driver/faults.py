@@ -136,6 +136,10 @@ class Injector:
         else:
             await (self._hinder(fault) if isinstance(fault, LinkFault) else self._hit(fault))
 
+    def is_away(self, name: str) -> bool:
+        """Whether a fault has killed or paused this node."""
+        return name in self._down or name in self._paused
+
     def stop(self) -> None:
         """Prevent new faults: one may still be looking for its target."""
         self._over = True

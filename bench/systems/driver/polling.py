@@ -27,5 +27,8 @@ async def poll(run: SystemRun, others: Sequence[Remote], listener: Listener) -> 
             tallies = [*await asyncio.wait_for(asked, PATIENCE_S), run.generator.tally(*interval)]
         except TimeoutError:
             tallies = None
-        sample = sampler.sample(interval, tallies, run.observer.current_leader(), run.injector.records)
+        leader = run.observer.current_leader()
+        if leader and run.injector.is_away(leader):  # the other members name it until their timers expire
+            leader = ""
+        sample = sampler.sample(interval, tallies, leader, run.injector.records)
         await asyncio.to_thread(listener, sample)

@@ -181,7 +181,7 @@ def test_a_lost_machine_ends_the_trial_in_a_sentence_and_the_history_is_kept(ray
         try:
             assert run.stderr is not None
             for line in run.stderr:
-                if line.startswith("load, 2"):
+                if line.startswith("load, 10 of"):
                     break
             os.kill(raylets.raylet("127.0.0.4"), signal.SIGKILL)
             began = time.monotonic()

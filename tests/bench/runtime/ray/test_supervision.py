@@ -26,6 +26,7 @@ from bench.runtime.ray.driver.session import RaySession
 from bench.runtime.ray.workers.calls import answers
 from bench.trial import Trial
 from bench.workload.spec import Workload
+from tests.bench.results.waiting import wait_for_sample
 
 pytestmark = pytest.mark.live
 ROOT = Path(__file__).parents[4]
@@ -94,6 +95,12 @@ class Bench:
                 except OSError:
                     continue
         raise AssertionError(f"no process of {node} among {self.tree}")
+
+    def wait_for_load(self, seconds: int) -> None:
+        """Wait until the load has run for so long, by the state in the run's folder."""
+        self.wait_for("load, 0 of")
+        (folder,) = self.folder.glob("runs/2*")
+        wait_for_sample(folder, seconds)
 
     def end(self, timeout_s: float) -> int:
         """Its exit code."""
@@ -181,7 +188,7 @@ def check_until(path: Path, at_least_s: float) -> None:
 
 @pytest.mark.parametrize("number", [signal.SIGKILL, pytest.param(signal.SIGINT, marks=pytest.mark.long)])
 def test_a_killed_driver_leaves_its_history_and_nothing_else(bench: Bench, number: signal.Signals) -> None:
-    bench.wait_for("load, 4 of")
+    bench.wait_for_load(4)
     tree = bench.tree
     assert len(bench.hosts()) >= 4
     began = time.monotonic()
@@ -228,7 +235,7 @@ def test_a_process_that_no_fault_has_hit_ends_the_trial(
     bench: Bench, whom: str, number: signal.Signals, sentence: str, limit_s: float
 ) -> None:
     """In bounded time, with a sentence, exit code 70 and the history so far."""
-    bench.wait_for("load, 3 of")
+    bench.wait_for_load(3)
     tree = bench.tree
     if whom == "raylet":
         (pid,) = (pid for pid, what in tree.items() if "/raylet/raylet" in what.split(" ")[0])

@@ -27,6 +27,7 @@ class Memory(Started):
     """The members, and also their client. ``forgets``: a restarted server has lost its data."""
 
     members = ("n1", "n2", "n3")
+    reports_leader = True
     settings: MemorySettings
 
     def __init__(self, *, forgets: bool = False) -> None:
