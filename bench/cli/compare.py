@@ -10,7 +10,7 @@ import click
 from ..support.atomic import write_file
 from ..support.collector import infrequent_gc
 from ..support.literal import print_json
-from ..support.options import NUMBER, option, verb
+from ..support.options import LOCAL_PATH, NUMBER, option, verb
 from ..units import parse_share
 
 if TYPE_CHECKING:
@@ -22,10 +22,14 @@ It names how their trials differ. Verdicts come next. Then every cell and metric
 sides (a t test on their logarithms), corrected for their number (Holm): equal runs are reported as different in about
 1% of comparisons.
 
+The comparison is also written as one HTML file that needs no network, with the distributions of both sides. It replaces
+only a page that your own bench compare wrote. With --out, a comparison that is refused gets a page with the reason.
+
 \b
 Examples:
   bench compare runs/before runs/after
   bench compare runs/before runs/after --metric p99_s --tolerate p99_s=5%
+  bench compare runs/main runs/change --out comparison.html
   bench sweep election_timeout --baseline runs/before
 
 Exit codes: 4 for a regression, 1 for new violations, 3 if the trials cannot decide or cells are missing.
@@ -48,6 +52,7 @@ Exit codes: 4 for a regression, 1 for new violations, 3 if the trials cannot dec
 @option("Options", "--alpha", type=NUMBER, help="False alarm rate over all tests together.  [default: 0.01]")
 @option("Options", "--force", is_flag=True, help="Compare even if the runs come from different machines.")
 @option("Options", "--json", "json_to", metavar="FILE", help="Write the comparison as JSON; - for standard output.")
+@option("Options", "--out", type=LOCAL_PATH, help="HTML file to write.  [default: runs/RUN_A-vs-RUN_B.html]")
 @infrequent_gc()
 def command(
     run_a: str,
@@ -57,29 +62,47 @@ def command(
     alpha: float | None,
     force: bool,
     json_to: str | None,
+    out: Path | None,
 ) -> int:
-    """Load, compare, show."""
-    from ..compare import load
+    """Load, compare, show, and write the page."""
+    from ..compare import load, page, page_file
     from ..compare.comparing import ALPHA, compare, with_intervals
     from ..compare.selection import METRICS
     from ..compare.show import show
+    from ..errors import UsageError
+    from ..report.render import write_page
     from ..results.files import check_writable
     from ..results.single_runs import locate
 
     if json_to not in (None, "-"):
         check_writable(Path(str(json_to)), Path(run_a), Path(run_b))
-    before, after = load(locate(run_a)), load(locate(run_b))
-    found = compare(
-        before,
-        after,
-        metrics=metrics or METRICS,
-        tolerated=shares(tolerate),
-        alpha=ALPHA if alpha is None else alpha,
-        force=force,
-    )
+    if out is not None:
+        page_file.check(out, json_to)
+    tolerated, paths = shares(tolerate), (locate(run_a), locate(run_b))
+    try:
+        before, after = map(load, paths)
+        found = compare(
+            before,
+            after,
+            metrics=metrics or METRICS,
+            tolerated=tolerated,
+            alpha=ALPHA if alpha is None else alpha,
+            force=force,
+        )
+    except UsageError as error:
+        if out is not None:  # otherwise the page of an earlier comparison would pass for this one's
+            write_page(page.refusal(*paths, error), out)
+        raise
     found = with_intervals(found, before, after)
     write(found, json_to)
     show(found, to_stderr=json_to == "-")
+    # The conclusion stays the last line of the standard output, and the exit code stays that of the comparison.
+    try:
+        written = write_page(page.page(found, before, after), out or page_file.default(found))
+    except UsageError as error:
+        click.echo(f"bench: {error}", err=True)
+    else:
+        click.echo(f"report: {written}", err=True)
     return found.exit_code()
 
 

@@ -10,7 +10,8 @@ from .. import plugins
 from ..errors import UsageError
 
 if TYPE_CHECKING:
-    from ..report.pages.serving import Server, Site
+    from ..report.pages.serving import Server
+    from ..report.pages.site import Site
     from ..trial import Trial
 
 KIND = "hooks"

@@ -10,8 +10,9 @@ HELP = """Ask questions in a browser, and read the runs of FOLDER (default: runs
 
 Each question of bench ask has a form, whose answer is stored in FOLDER. The server listens on this machine only
 (127.0.0.1), requires the token in the address that it prints, and shows no file outside FOLDER. Each start has a new
-token. A missing report is made when it is opened, and that of a running sweep shows the trials so far. No file that a
-run names is executed. Ctrl-C ends the server and the questions that it is answering.
+token. A missing report is made when it is opened. The page of a run in progress updates itself, and plots the live
+trials that are running. Tick two runs in the list to compare them. No file that a run names is executed. Ctrl-C ends
+the server and the questions that it is answering.
 
 \b
 Examples:
@@ -26,8 +27,10 @@ Examples:
 @option("Options", "--read-only", is_flag=True, help="Show only the runs: no forms, and nothing is written.")
 def command(folder: Path | None, port: int, read_only: bool) -> int:
     """Bind, say where, serve until Ctrl-C."""
+    from ..compare.page import of_folders
     from ..errors import UsageError
-    from ..report.pages.serving import Server, Site
+    from ..report.pages.serving import Server
+    from ..report.pages.site import Site
     from ..report.sources import load
     from ..results import single_runs
     from ..results.single_runs import is_run
@@ -43,7 +46,7 @@ def command(folder: Path | None, port: int, read_only: bool) -> int:
         raise UsageError(f"{root} is one run: give the folder it is in, {root.resolve().parent.name}")
     if not 0 <= port <= 65535:
         raise UsageError(f"--port {port} is out of range: 0 to 65535")
-    site = Site(root, load, command_of)
+    site = Site(root, load, command_of, of_folders)
     forms = None if read_only else hooks.forms()
     with Server(site, port) if forms is None else forms.server(site, port) as server:
         click.echo(f"{root} at {server.address()} (Ctrl-C ends)")

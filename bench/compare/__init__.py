@@ -2,6 +2,7 @@
 
 ``bench compare`` and ``--baseline`` use this package to detect regressions. Read :mod:`.comparing` first. :mod:`.sides`
 loads the two runs, :mod:`.changes` tests one metric, and :mod:`.show` prints the comparison.
+:mod:`.page` renders the same comparison as HTML.
 """
 
 from .changes import Change

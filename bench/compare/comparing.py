@@ -34,6 +34,10 @@ ALPHA = 0.01
 """One false alarm in a hundred comparisons of equal runs: a guard that cries wolf is switched off."""
 
 
+class OtherMachines(UsageError):
+    """The two sides ran on different machines. This is the only refusal that ``--force`` overrides."""
+
+
 class Verdicts(msgspec.Struct, frozen=True, kw_only=True):
     """What became of a cell's trials, before and after: violated, unknown, void, overloaded, failed; of how many.
 
@@ -182,6 +186,7 @@ def compare(
     if not 0 < alpha < 1:
         raise UsageError(f"alpha {alpha:g} is out of range: a share in (0, 1)")
     notes = check_machines(before, after, force)
+    notes += [f"{side.name} has not ended, so this is provisional." for side in (before, after) if not side.ended]
     common = [cell for cell in before.cells if cell in after.cells]
     other_rules, unlike = _other_rules(before, after), _other_defaults(before, after, common)
     if not common and not other_rules and not unlike:
@@ -293,7 +298,7 @@ def check_machines(before: Side, after: Side, force: bool) -> list[str]:
             if live
             else "these trials are simulated, so --force is safe if both have the same versions and service times"
         )
-        raise UsageError(f"the machines differ: {said}; {hint}")
+        raise OtherMachines(f"the machines differ: {said}; {hint}")
     return [f"The machines differ: {said}."]
 
 

@@ -62,10 +62,18 @@ class Difference(msgspec.Struct, frozen=True, kw_only=True):
 
     def text(self, cells: int = 1) -> str:
         """``workload rate: 100 -> 200``, and where that is, unless it is in all of so many cells."""
-        name = " ".join(map(axis_title, self.field.split(".")))
         values = "other values" if self.before == self.after else f"{self.before} -> {self.after}"
+        return ", ".join(filter(None, (f"{self.title}: {values}", self.where(cells))))
+
+    @property
+    def title(self) -> str:
+        """The name of its field in words."""
+        return " ".join(map(axis_title, self.field.split(".")))
+
+    def where(self, cells: int) -> str:
+        """``in nodes 3 (simulated)``; empty if it differs in all of so many cells."""
         others = f" and {plural(len(self.cells) - 1, 'other cell')}" * (len(self.cells) > 1)
-        return f"{name}: {values}" + f", in {self.cells[0]}{others}" * (len(self.cells) < cells)
+        return f"in {self.cells[0]}{others}" * (len(self.cells) < cells)
 
 
 def differences(before: Side, after: Side, cells: Mapping[str, str]) -> list[Difference]:

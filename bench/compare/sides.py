@@ -47,6 +47,7 @@ class Side:
         ranking, shown: the metrics by which it is ranked, and those of its table.
         allowed: the harms that its goal allows.
         meanings: what the name of each of a sweep's cells means, however its values were spelled.
+        ended: False for a sweep that is still running, or was interrupted.
     """
 
     name: str
@@ -59,6 +60,7 @@ class Side:
     shown: tuple[Measure, ...] = ()
     allowed: tuple[str, ...] = ()
     meanings: Mapping[str, tuple[Hashable, str]] = field(default_factory=dict)
+    ended: bool = True
 
     def named_like(self, other: Side) -> Side:
         """This side, in which a cell with the same values as one of the other side has that one's name."""
@@ -170,6 +172,7 @@ def of_sweep(sweep: SweepResult) -> Side:
         shown=tuple(each for each in summary.columns if each.built_in not in accepted),
         allowed=allowed,
         meanings={_name(row.point, row.result): (identity(row.point), _world(row.result)) for row in rows},
+        ended=not sweep.interrupted,
     )
     if sweep.description.searches is None:
         return side

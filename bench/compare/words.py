@@ -2,6 +2,7 @@
 
 import math
 from collections.abc import Iterable, Iterator
+from typing import NamedTuple
 
 from ..checkers import harm as harms
 from ..metrics.catalog import LONGEST_OUTAGE, OUTAGE
@@ -67,11 +68,17 @@ def _values_text(each: Change) -> str:
     return f"{each.cell}: {_title(each)} {' -> '.join(_medians(each))}{change}"
 
 
+def _interval_text(each: Change) -> str:
+    if each.change is None or each.low is None or each.high is None:
+        return ""
+    return f"{_share(each.low)} to {_share(each.high)}"
+
+
 def change_text(each: Change) -> str:
     """``nodes 3 (simulated): p99 10.2 ms -> 11.3 ms, +10.8% (+8.1% to +13.0%); Cliff's delta 0.83, large; p 2e-06``."""
     text = _values_text(each)
-    if each.change is not None and each.low is not None and each.high is not None:
-        text += f" ({_share(each.low)} to {_share(each.high)})"
+    if interval := _interval_text(each):
+        text += f" ({interval})"
     if each.word == "untestable":
         return text
     if each.change is None or each.delta is None or each.understated[0] != each.understated[1]:
@@ -79,15 +86,42 @@ def change_text(each: Change) -> str:
     return f"{text}; Cliff's delta {each.delta:.2f}, {size_of(each.delta)}; p {each.holm:.2g} after correction"
 
 
+class ChangeRow(NamedTuple):
+    """A change as the cells of a table. ``interval`` is empty if it has none, and ``kind`` is as in :func:`lines`."""
+
+    metric: str
+    before: str
+    after: str
+    change: str
+    interval: str
+    finding: str
+    kind: str
+
+
+def change_row(found: Comparison, each: Change) -> ChangeRow:
+    """The texts of one of a comparison's changes."""
+    finding, kind = {
+        "none": ("no difference", "plain"),
+        "untestable": ("undecided", "note"),
+        "worse": ("regression", "bad") if each.regression else ("worse", "note"),
+        "better": ("better", "good") if found.same_conditions else ("changed", "plain"),
+    }[each.word]
+    before, after = _medians(each)
+    change = "-" if each.change is None else _share(each.change)
+    return ChangeRow(_title(each), before, after, change, _interval_text(each), finding, kind)
+
+
+def by_importance(changes: Iterable[Change]) -> list[Change]:
+    """Regressions first, then the other differences, then the rest."""
+    return sorted(changes, key=lambda each: (not each.regression, each.word in ("none", "untestable")))
+
+
 def change_table(found: Comparison) -> answer.Comparison:
-    """A row per cell and metric that either side observed: regressions first, then the other differences."""
-    said = {"none": "no difference", "untestable": "undecided"}
-    better = {"better": "better" if found.same_conditions else "changed"}
+    """A row per cell and metric that either side observed."""
     rows = []
-    for each in sorted(found.changes, key=lambda each: (not each.regression, each.word in said)):
-        change = "-" if each.change is None else _share(each.change)
-        finding = "regression" if each.regression else (said | better).get(each.word, each.word)
-        texts = (_title(each), *_medians(each), change, finding)
+    for each in by_importance(found.changes):
+        row = change_row(found, each)
+        texts = (row.metric, row.before, row.after, row.change, row.finding)
         rows.append(answer.Choice(each.cell, tuple(map(answer.words, texts))))
     return answer.Comparison(("metric", "before", "after", "change", "finding"), tuple(rows), "cell")
 
@@ -113,39 +147,64 @@ def _only_liveness(each: Verdicts) -> bool:
 
 def lines(found: Comparison) -> Iterator[tuple[str, str]]:
     """(kind, text) of each line; kinds: ``plain``, ``bad``, ``good``, ``note``."""
-    if conditions := conditions_text(found.differences):
-        yield "note", f"{conditions.capitalize()} between the two sides, so a change may not be due to the system."
+    if warning := conditions_warning(found):
+        yield "note", warning
     yield "plain", f"before  {found.before}, {found.codes[0]}"
     yield "plain", f"after   {found.after}, {found.codes[1]}"
     if found.differences:
         yield "note", "The trials differ in:"
         yield from (("note", f"  {each.text(len(found.verdicts))}") for each in found.differences)
-    for note in found.notes:
-        yield "note", note
-    for missing in found.missing:
-        yield "note", f"Not compared: {missing}."
-    gain = "plain" if conditions else "good"
-    changed = [each for each in found.verdicts if each.word != "none"]
-    for each in changed:
-        if each.word == "worse":
-            yield "bad", f"verdict worse: {verdict_text(each)}"
-        else:
-            yield gain, f"verdict {'changed' if conditions else 'better'}: {verdict_text(each)}"
-    if not changed and not found.other_rules and not found.other_defaults:
-        yield "plain", f"verdicts: no change in {plural(len(found.verdicts), 'cell')}"
-    for each in found.verdicts:
-        yield from (("note", text) for text in _harm(each))
+    yield from verdict_lines(found)
     for change in found.changes:
         if change.regression:
             yield "bad", f"regression: {change_text(change)}"
     for change in found.changes:
         if change.word == "worse" and not change.regression:
             yield "note", f"worse, but tolerated ({found.tolerated.get(change.metric, 0.0):.0%}): {change_text(change)}"
+    kind, gain = ("good", "improvement") if found.same_conditions else ("plain", "changed")
     for change in found.changes:
         if change.word == "better":
-            yield gain, f"{'changed' if conditions else 'improvement'}: {change_text(change)}"
+            yield kind, f"{gain}: {change_text(change)}"
     yield from _unseen(found)
-    yield from (("note", text) for text in _held_up(found))
+    yield from (("note", text) for text in doubts(found))
+
+
+def conditions_warning(found: Comparison) -> str:
+    """The sentence on sides that ran under different conditions; empty if they did not."""
+    conditions = conditions_text(found.differences)
+    return conditions and f"{conditions.capitalize()} between the two sides, so a change may not be due to the system."
+
+
+def verdict_lines(found: Comparison) -> Iterator[tuple[str, str]]:
+    """The lines on what was compared, and on verdicts and harm."""
+    for note in found.notes:
+        yield "note", note
+    for missing in found.missing:
+        yield "note", f"Not compared: {missing}."
+    kind, gain = ("good", "better") if found.same_conditions else ("plain", "changed")
+    changed = [each for each in found.verdicts if each.word != "none"]
+    for each in changed:
+        if each.word == "worse":
+            yield "bad", f"verdict worse: {verdict_text(each)}"
+        else:
+            yield kind, f"verdict {gain}: {verdict_text(each)}"
+    if not changed and not found.other_rules and not found.other_defaults:
+        yield "plain", f"verdicts: no change in {plural(len(found.verdicts), 'cell')}"
+    for each in found.verdicts:
+        yield from (("note", text) for text in _harm(each))
+
+
+def doubts(found: Comparison) -> Iterator[str]:
+    """The lines on why the trials may not tell, and what to do about it."""
+    few = [each for each in found.changes if each.word == "untestable"]
+    if any(each.overlapping for each in few):
+        yield OVERLAPPING
+    if any(any(each.understated) for each in found.changes):
+        yield f"{UNDERSTATED} Compare it at a --rate that the system sustains."
+    if short := [each for each in few if each.needed]:
+        names = ", ".join(dict.fromkeys(_measure(each).title for each in short))
+        yield f"too few trials to rule out a large change in {names}: {_more_trials(short)}"
+    yield from _held_up(found)
 
 
 def _held_up(found: Comparison) -> Iterator[str]:
@@ -199,13 +258,6 @@ def _unseen(found: Comparison) -> Iterator[tuple[str, str]]:
     for each in few:
         if each.undecided or not (each.needed or each.regression):
             yield "note", f"undecided: {change_text(each)}"
-    if any(each.overlapping for each in few):
-        yield "note", OVERLAPPING
-    if any(any(each.understated) for each in found.changes):
-        yield "note", f"{UNDERSTATED} Compare it at a --rate that the system sustains."
-    if short := [each for each in few if each.needed]:
-        names = ", ".join(dict.fromkeys(_measure(each).title for each in short))
-        yield "note", f"too few trials to rule out a large change in {names}: {_more_trials(short)}"
 
 
 def _more_trials(changes: Iterable[Change]) -> str:
@@ -221,15 +273,15 @@ def _width(values: list[float]) -> str:
 def conclusion(found: Comparison) -> tuple[str, str]:
     """(kind, the last line): what to believe."""
     kind, text = _finding(found)
-    doubts = []
+    reservations = []
     if conditions := conditions_text(found.differences):
-        doubts.append(f"{conditions} between the two sides")
+        reservations.append(f"{conditions} between the two sides")
     changed = {
         (each.cell, each.metric) for each in found.changes if each.regression or each.word in ("better", "worse")
     }
     if late := sum(any((each.cell, name) in changed for name in each.metrics) for each in found.held_up):
-        doubts.append(f"the machine held up {plural(late, 'trial')}, which may explain the change")
-    return "note" if doubts and kind == "good" else kind, "; ".join([text, *doubts])
+        reservations.append(f"the machine held up {plural(late, 'trial')}, which may explain the change")
+    return "note" if reservations and kind == "good" else kind, "; ".join([text, *reservations])
 
 
 def _finding(found: Comparison) -> tuple[str, str]:

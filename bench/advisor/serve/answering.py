@@ -30,6 +30,7 @@ class Order(msgspec.Struct, frozen=True):
         out: the folder of the answer, relative to the working folder so that no message has a path of this machine.
         scratch: the private folder around the working folder.
         reads: files that are only to be read: for the form of the question, or for a review if there is none.
+        budget_s: the time budget; None for the default.
     """
 
     question: str
@@ -37,6 +38,7 @@ class Order(msgspec.Struct, frozen=True):
     out: str
     scratch: str
     reads: list[str] = []
+    budget_s: float | None = None
 
 
 class Filling(msgspec.Struct, frozen=True):
@@ -81,6 +83,7 @@ def main() -> None:
     from ..questions import asking
 
     sys.argv = ["bench", "ask", order.question, *(f"{name}={value}" for name, value in order.typed)]  # the provenance
+    sys.argv += [] if order.budget_s is None else ["--budget", f"{order.budget_s:g}"]
     if messages := _invalid(order.question, order.typed):
         _tell(Event("wrong", messages=messages))
         return
@@ -89,6 +92,7 @@ def main() -> None:
         asking.answer(
             order.question,
             order.typed,
+            budget_s=order.budget_s,
             out=Path(order.out),
             quiet=True,
             watch=lambda done, total: _tell(Event("trial", done, total)),

@@ -16,6 +16,7 @@ class Bounds:
         characters: of one typed value.
         running: questions that are answered at once.
         seconds: after which a run is stopped. An answer plans for a third of it.
+        budget_s: the longest time budget that a form may ask for. Such a run is stopped after three times its budget.
         remembered: runs whose page can be opened again. Their answers stay in the list of runs.
     """
 
@@ -25,4 +26,9 @@ class Bounds:
     characters: int = 1000
     running: int = 2
     seconds: float = 180.0
+    budget_s: float = 600.0
     remembered: int = 16
+
+    def seconds_for(self, budget_s: float | None) -> float:
+        """The time after which a run with this budget is stopped. None is the default budget."""
+        return max(self.seconds, 3 * (budget_s or 0))

@@ -9,7 +9,10 @@ from typing import Any
 from ...errors import UsageError
 from ..questions.inputs import SYSTEM, Default, Input, inputs_of, plain_name
 from ..questions.question import Question
+from ..questions.safety import BUDGET
 from ..questions.situation import read
+from ..questions.trials import BUDGET_S
+from .bounds import Bounds
 
 SPELLED = {
     "ttl": "TTL", "rtt": "round trip", "db": "database", "elr": "eligible leader replicas", "eta": "ETA",
@@ -86,6 +89,12 @@ def fields_of(question: Question[Any]) -> list[Field]:
     """The system, since it decides which others there are, then the present setting, then the rest as declared."""
     found = [_field(name, each) for name, each in inputs_of(question.situation).items()]
     return sorted(found, key=lambda each: (each.name != SYSTEM, not _is_present(question.name, each)))
+
+
+def budget_field(bounds: Bounds) -> Field:
+    """The field for ``--budget``, which an answer advises raising if it had too few trials."""
+    meaning = "How long the trials may take. More time gives more trials, and so narrower intervals."
+    return Field(BUDGET, f"Time budget ({BUDGET})", meaning, f"seconds, at most {bounds.budget_s:g}", f"{BUDGET_S:g}")
 
 
 def _is_present(question: str, field: Field) -> bool:

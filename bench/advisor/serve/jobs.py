@@ -146,7 +146,8 @@ class Jobs:
         while job.submission.files:
             name, data = job.submission.files.popitem()
             (folder / name).write_bytes(data)
-        order = Order(job.submission.question, job.submission.typed, str(out), str(scratch), job.submission.reads)
+        asked = job.submission
+        order = Order(asked.question, asked.typed, str(out), str(scratch), asked.reads, asked.budget_s)
         child = Child(order, folder, self._bounds)
         try:
             state = self._follow(job, child)
@@ -164,7 +165,7 @@ class Jobs:
         while not child.ended:
             if job.stopping.is_set():
                 return "stopped"
-            if time.monotonic() - job.began > self._bounds.seconds:
+            if time.monotonic() - job.began > self._bounds.seconds_for(job.submission.budget_s):
                 return "late"
             for event in child.events(POLL_S):
                 if event.kind == "answered" or event.kind == "wrong":

@@ -11,7 +11,7 @@ from typing import Any
 
 from ...report.pages import answer
 from ...report.pages.index import Entry
-from ...report.pages.serving import policy_for
+from ...report.pages.responses import policy_for
 from ...results.answer import LOOKS
 from ...units import plural
 from ..questions import messages
@@ -20,7 +20,7 @@ from ..questions.question import Question
 from ..review.formats import KNOWN
 from ..review.keys import TOPICS
 from .bounds import Bounds
-from .fields import examples_of, fields_of
+from .fields import budget_field, examples_of, fields_of
 from .jobs import Job
 from .submission import Sent, too_large
 from .templates import environment
@@ -30,9 +30,8 @@ SCRIPTS = ("index.js", "table.js", "start.js", "requests.js", "form.js", "review
 
 @functools.cache
 def policy() -> str:
-    """The ``Content-Security-Policy`` of these pages. Unlike reports, they may send requests to this server."""
-    scripts = (environment().get_template(name).render().encode() for name in SCRIPTS)
-    return f"{policy_for(scripts)}; connect-src 'self'"
+    """The ``Content-Security-Policy`` of these pages."""
+    return policy_for(environment().get_template(name).render().encode() for name in SCRIPTS)
 
 
 def _render(template: str, base: str, **values: Any) -> str:
@@ -45,13 +44,20 @@ def start(base: str, questions: Sequence[Question[Any]], entries: Sequence[Entry
     running = [each for each in running if not each.submission.reads]
     measured = [topic.measured for topic in messages.TOPICS if topic.measured]
     return _render(
-        "start.html", base, questions=questions, measured=measured, systems=systems, entries=entries, running=running
+        "start.html",
+        base,
+        questions=questions,
+        measured=measured,
+        systems=systems,
+        entries=entries,
+        running=running,
+        served=True,
     )
 
 
 def form(base: str, question: Question[Any], sent: Sent, bounds: Bounds, job: Job | None = None) -> str:
     """The form, filled in with ``sent``. With a ``job``, its script goes on to show that."""
-    fields = fields_of(question)
+    fields = [*fields_of(question), budget_field(bounds)]
     system = next(
         (each.option(sent.values.get(SYSTEM, "")) or each.default for each in fields if each.name == SYSTEM), ""
     )

@@ -21,12 +21,15 @@ import ipaddress
 import threading
 from http import HTTPStatus
 from typing import Any
-from urllib.parse import parse_qsl, quote, urlsplit
+from urllib.parse import quote, urlencode
 
 import msgspec
 
 from ...errors import UsageError
-from ...report.pages.serving import HTML, Handler, Moved, Refused, Server, Site
+from ...report.pages.responses import Moved, Refused
+from ...report.pages.serving import HTML, Handler, Server
+from ...report.pages.site import Site
+from ...results.answer import Answer
 from ...support.limits import MIB
 from ..questions import catalog
 from ..questions.question import Question
@@ -60,8 +63,7 @@ class AskingHandler(Handler):
             self._refuse_method()
 
     def _get(self, names: list[str], folder: bool) -> None:
-        server = self.server
-        query = dict(parse_qsl(urlsplit(self.path).query))
+        server, query = self.server, self.query
         match names if server.asks else None:
             case []:
                 questions = [_question(name) for name in server.names]
@@ -178,7 +180,8 @@ class AskingServer(Server):
 
     def __init__(self, site: Site, port: int, bounds: Bounds | None = None) -> None:
         """See :class:`bench.report.pages.serving.Server`."""
-        site.home = "../#runs"  # the start page has the questions above the runs
+        site.anchor = "#runs"  # the start page has the questions above the runs
+        site.form_of = self._form_of
         self.bounds = bounds or Bounds()
         self.jobs = Jobs(site.root, self.bounds)
         self.names = tuple(catalog.paths())
@@ -188,6 +191,12 @@ class AskingServer(Server):
     def asks(self) -> bool:
         """Whether the forms are on. They start processes for anybody who reaches them, so only on loopback."""
         return ipaddress.ip_address(str(self.server_address[0])).is_loopback
+
+    def _form_of(self, answer: Answer) -> str:
+        if answer.question not in self.names:
+            return ""
+        given = {each.name: each.value for each in answer.inputs if not each.default}
+        return f"ask/{answer.question}?{urlencode(given)}".removesuffix("?")
 
     def server_close(self) -> None:
         """End the jobs, and close the socket."""

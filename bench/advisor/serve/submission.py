@@ -23,12 +23,14 @@ from ...errors import unknown_name
 from ...support.limits import MIB
 from ...support.literal import one_line
 from ..questions.question import Question
+from ..questions.safety import BUDGET
 from .bounds import Bounds
 from .fields import Field, fields_of
 
 TYPED = re.compile(r"(?:[^\W_]/?|[ _.,:;+\-%()<>=±\N{MINUS SIGN}])*")
 _FILE_NAME = re.compile(r"[\w/.-]*\w\.[a-z]{2,}")
 """No guard: "there is no file gc.log" would puzzle a user who has one."""
+_SECONDS = re.compile(r"[0-9]*\.?[0-9]+ ?s?")
 LONGEST_NAME = 50
 """Characters of a stored upload's name. At four bytes each, they fit into a file name."""
 
@@ -49,7 +51,10 @@ class Measurement(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class Sent(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """The body of a request, by the names of the inputs. One that is absent or empty has its default."""
+    """The body of a request, by the names of the inputs. One that is absent or empty has its default.
+
+    Among the values, :data:`~bench.advisor.questions.safety.BUDGET` is the option of that name.
+    """
 
     values: dict[str, str] = {}
     files: dict[str, Measurement] = {}
@@ -74,6 +79,7 @@ class Submission:
         words: the inputs as a user types them in a shell.
         notes: which files these need.
         reads: the names of ``files``, if these are only to be read: for the question's form, or for a review.
+        budget_s: the value of ``--budget``; None for its default.
     """
 
     question: str
@@ -82,6 +88,7 @@ class Submission:
     words: list[str] = field(default_factory=list)
     notes: list[str] = field(default_factory=list)
     reads: list[str] = field(default_factory=list)
+    budget_s: float | None = None
 
     @property
     def command(self) -> str:
@@ -96,7 +103,9 @@ def accept(question: Question[Any], sent: Sent, bounds: Bounds) -> Submission:
         Wrong: an input is not declared, is too large, or could be a path.
     """
     fields = {each.name: each for each in fields_of(question)}
-    if stray := [name for name in (*sent.values, *sent.files) if name not in fields]:
+    if stray := [
+        name for name in (*(each for each in sent.values if each != BUDGET), *sent.files) if name not in fields
+    ]:
         raise Wrong({"": str(unknown_name("input", stray[0][:LONGEST_NAME], fields))})
     found = Submission(question.name)
     wrong: dict[str, str] = {}
@@ -115,6 +124,11 @@ def accept(question: Question[Any], sent: Sent, bounds: Bounds) -> Submission:
         if value:
             found.typed.append((name, value))
             found.words.append(f"{name}={shlex.quote(shown)}")
+    if budget := sent.values.get(BUDGET, "").strip():
+        found.budget_s = float(budget.removesuffix("s")) if _SECONDS.fullmatch(budget) else 0.0
+        found.words.append(f"{BUDGET} {found.budget_s:g}")
+        if not 0 < found.budget_s <= bounds.budget_s:
+            wrong[BUDGET] = f"budget {budget[:80]!r} is invalid: write seconds, above 0 and at most {bounds.budget_s:g}"
     if wrong:
         raise Wrong(wrong)
     return found

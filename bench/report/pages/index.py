@@ -5,6 +5,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from pathlib import Path
+from urllib.parse import quote
 
 import msgspec
 
@@ -27,9 +28,12 @@ from ...trial import Result, Trial
 from ...units import plural
 from ..sentences import single_trial
 from ..tables.model import totals_of
+from . import documents
 from .answer import load as load_answer
 from .first_screen import split
 from .harm import headline
+from .progress import Progress, progress_of
+from .typed_command import searchable, typed_arguments
 
 
 @dataclass(frozen=True)
@@ -41,7 +45,7 @@ class Entry:
         when: when it began, for people; empty if that is not known.
         title: its question, or what was run.
         answer: the first words of its report.
-        kind: ``sweep``, ``study``, ``answer``, ``live trial``, ``simulated trial``.
+        kind: ``sweep``, ``study``, ``answer``, ``live trial``, ``simulated trial``, or that of a document.
         word: its verdict: ``valid``, ``invalid``, ``unknown``; empty if nothing has been judged.
         badges: (text, look).
         trouble: why it cannot be shown; its report cannot be either.
@@ -51,6 +55,8 @@ class Entry:
         safety: of an answer that has one.
         look: the class that colours such an answer.
         inputs: what the user typed for it, which distinguishes runs of one question.
+        commands: every spelling of its command, by which the list finds it.
+        progress: how far it has come; None if it has finished.
     """
 
     name: str
@@ -67,6 +73,18 @@ class Entry:
     safety: str = ""
     look: str = ""
     inputs: str = ""
+    commands: str = ""
+    progress: Progress | None = None
+
+    @property
+    def is_document(self) -> bool:
+        """Whether it is a page about several runs, and ``name`` is that of its file."""
+        return self.kind in documents.KINDS
+
+    @property
+    def comparable(self) -> bool:
+        """Whether the list offers it for a comparison. An answer and a document have no trials of their own."""
+        return not (self.trouble or self.is_document or self.kind == "answer")
 
     @property
     def verdict(self) -> str:
@@ -103,7 +121,7 @@ class _Derived(msgspec.Struct, frozen=True):
 
 
 def entries(root: Path) -> list[Entry]:
-    """Every run directly below ``root``, the latest first; one that cannot be read says so and hides no other.
+    """Every run and document directly below ``root``, the latest first. One that cannot be read hides no other.
 
     Links are not followed: what is below ``root`` is all there is.
     """
@@ -111,6 +129,8 @@ def entries(root: Path) -> list[Entry]:
         return []
     found = []
     for folder in root.iterdir():
+        if document := documents.read(folder):
+            found.append(_document(folder, document))
         if folder.name.startswith(".") or folder.is_symlink() or not folder.is_dir() or not is_run(folder):
             continue
         try:
@@ -158,15 +178,27 @@ def entry(folder: Path) -> Entry:
             badges=tuple(badges),
             caveat=_caveat(result.verdict, harmed),
             harm=_harm(harmed),
+            inputs=typed_arguments([result.provenance], "run"),
+            commands=searchable([result.provenance]),
         )
     trial = decode_trial(json_text(folder / TRIAL), folder / TRIAL)
     return Entry(
         folder.name,
         when=_changed(folder),
         title=_trial_title(trial),
-        answer="It has not ended, or was interrupted: what its clients saw is all there is.",
         kind="live trial" if trial.runtime == "ray" else "simulated trial",
-        badges=(("not ended", "unknown"),),
+        progress=progress_of(folder),
+    )
+
+
+def _document(file: Path, document: documents.Document) -> Entry:
+    return Entry(
+        file.name,
+        when=_changed(file),
+        title=document.title,
+        answer=document.answer,
+        kind=document.kind,
+        report=quote(file.name),
     )
 
 
@@ -205,20 +237,24 @@ def _sweep(folder: Path) -> Entry:
     badges += [(f"✗ {plural(words['invalid'], 'violation')}", "invalid")] * bool(words["invalid"])
     badges += harmed.badges()
     badges += [(f"{uncounted:,} void or failed", "unknown")] * bool(uncounted)
-    badges += [("not ended", "unknown")] * (not description.finished)
     word = "invalid" if words["invalid"] else "valid" if words["valid"] else "unknown" if words["unknown"] else ""
     answer = split(study.answer if study else [kept_in(folder).answer])[0].replace("\n", " ")
     if harmed.harmful and study is None:  # a search also tries settings that it rejects for their harm
         answer = f"{answer} There was {harmed.text()}.".lstrip()
+    if not answer and not total and description.finished:
+        answer = "No trial has finished."
     worlds = " and ".join(name for name, runtime in (("simulated", "sim"), ("live", "ray")) if runtimes[runtime])
     kind = "sweep" if study is None else "study"
     sitting = description.sittings[-1] if description.sittings else {}
+    verb, progress = "sweep" if study is None else "tune", progress_of(folder)
     return Entry(
         folder.name,
         when=_minute(str(sitting.get("time", ""))) or _changed(folder),
         title=description.question,
-        answer=answer or ("" if total else "No trial has finished."),
-        inputs=study.command if study else description.command.removeprefix("bench sweep "),
+        answer=f"Provisional: {answer}" if answer and progress else answer,
+        inputs=typed_arguments(description.sittings, verb) or description.command.removeprefix(f"bench {verb} "),
+        commands=f"{searchable(description.sittings)} {description.command}",
+        progress=progress,
         kind=f"{kind}, {worlds}" if worlds else kind,
         word=word,
         badges=tuple(badges),
@@ -279,12 +315,12 @@ def _changed(folder: Path) -> str:
     return datetime.fromtimestamp(folder.stat().st_mtime, UTC).strftime("%Y-%m-%d %H:%M")
 
 
-def page(root: Path, listed: list[Entry]) -> str:
-    """The HTML of the index. ``listed``: with the addresses of the reports."""
+def page(root: Path, listed: list[Entry], *, served: bool = False) -> str:
+    """The HTML of the index. ``listed``: with the addresses of the reports. Only a ``served`` one can compare runs."""
     from ..templates import environment
 
     del root  # a page does not say where its files are
-    return str(environment().get_template("index.html").render(entries=listed))
+    return str(environment().get_template("index.html").render(entries=listed, served=served))
 
 
 def write(root: Path) -> Path:
@@ -295,12 +331,10 @@ def write(root: Path) -> Path:
     """
     if not root.is_dir():
         raise UsageError(f"there is no folder {root}: 'bench run' and 'bench sweep' make it")
-    from urllib.parse import quote
-
-    listed = [
-        replace(each, report=f"{quote(each.name)}/report.html" if (root / each.name / "report.html").is_file() else "")
-        for each in entries(root)
-    ]
+    listed = entries(root)
+    for at, each in enumerate(listed):
+        if (root / each.name / "report.html").is_file():
+            listed[at] = replace(each, report=f"{quote(each.name)}/report.html")
     file = root / "index.html"
     try:
         write_file(file, page(root, listed))

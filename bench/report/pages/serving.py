@@ -15,34 +15,23 @@ What keeps it so:
   scripts only those of the templates run, told by their hash: not what somebody put into the files of a run.
 """
 
-import base64
-import functools
-import hashlib
 import hmac
 import os
 import re
 import secrets
 import stat
-import threading
 import traceback
-from collections import OrderedDict
-from collections.abc import Callable, Iterable
-from dataclasses import replace
+from collections.abc import Callable
 from http import HTTPStatus
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Any
-from urllib.parse import quote, unquote_to_bytes
+from urllib.parse import parse_qsl, quote, unquote_to_bytes, urlsplit
 
 from ...errors import UsageError
-from ...results.answer import ANSWER
-from ...results.files import holds_trials
-from ...results.keys import row_with
-from ...results.single_runs import is_run
 from ...support import private
-from ..render import HOME
-from ..stored_markup import own_page
-from . import answer, index, violations
+from .responses import Moved, Refused, not_found, policy, refusal_page
+from .site import Site
 
 LOOPBACK = "127.0.0.1"
 TOKEN_IN_PATH = re.compile(r"/([^/?#]*)")
@@ -58,14 +47,6 @@ TYPES = {
 """What is handed out of a run's folder, by the end of its name; its report comes as the page of the run."""
 HTML = "text/html; charset=utf-8"
 TEXT = "text/plain; charset=utf-8"
-KEPT = 8
-"""Reports kept in memory."""
-SCRIPTS = (
-    '{% include "table.js" %}\n{% include "pointer.js" %}',  # report.html
-    '{% include "table.js" %}',  # answer.html
-    '{% include "index.js" %}',
-)
-"""What stands between the ``<script>`` tags of the templates."""
 HEADERS = {
     "X-Content-Type-Options": "nosniff",
     "X-Frame-Options": "DENY",
@@ -74,43 +55,6 @@ HEADERS = {
     "Cross-Origin-Opener-Policy": "same-origin",
     "Cache-Control": "no-cache",
 }
-Load = Callable[[Path], Any]
-
-
-@functools.cache
-def scripts() -> tuple[bytes, ...]:
-    """The scripts of the templates, as they stand in pages."""
-    from ..templates import environment
-
-    return tuple(environment().from_string(text).render().encode() for text in SCRIPTS)
-
-
-@functools.cache
-def policy() -> str:
-    """The ``Content-Security-Policy`` of the list of runs, of reports and of files."""
-    return policy_for(scripts())
-
-
-def policy_for(allowed: Iterable[bytes]) -> str:
-    """A ``Content-Security-Policy`` under which these scripts run, and nothing is loaded."""
-    known = " ".join(f"'sha256-{base64.b64encode(hashlib.sha256(each).digest()).decode()}'" for each in allowed)
-    return (
-        f"default-src 'none'; style-src 'unsafe-inline'; script-src {known}; img-src 'self' data:; base-uri 'none'; "
-        "form-action 'none'; frame-ancestors 'none'"
-    )
-
-
-class Refused(Exception):
-    """A request that is not answered, with its status and a sentence."""
-
-    def __init__(self, status: HTTPStatus, sentence: str) -> None:
-        super().__init__(sentence)
-        self.status = status
-
-
-def not_found() -> Refused:
-    """The one answer for what is not there, what is hidden, and what leads out of the folder."""
-    return Refused(HTTPStatus.NOT_FOUND, "There is no such page. The start page has the list of runs.")
 
 
 def parts_of(target: str) -> tuple[list[str], bool]:
@@ -157,118 +101,6 @@ def read_below(root: Path, names: list[str]) -> bytes:
             os.close(descriptor)
 
 
-def state_of(folder: Path) -> tuple[tuple[str, int, int], ...]:
-    """Name, time and size of every file in a run's folder but its report.
-
-    Raises:
-        UsageError: one of them is a link.
-    """
-    found = []
-    for where, folders, files in os.walk(folder):
-        for name in sorted([*folders, *files]):
-            path = Path(where) / name
-            seen = path.lstat()
-            if stat.S_ISLNK(seen.st_mode):
-                raise UsageError(f"{path.relative_to(folder)} is a link, which may lead out of the folder")
-            if stat.S_ISREG(seen.st_mode) and name != "report.html":
-                found.append((str(path.relative_to(folder)), seen.st_mtime_ns, seen.st_size))
-    return tuple(found)
-
-
-class Site:
-    """What is shown: the index, and a report a run. Reports are rendered as they are asked for, and kept for a while.
-
-    Args:
-        root: the folder of the runs.
-        load: reads a run's folder into a :class:`~bench.sweep.SweepResult`.
-        again: makes the command that runs a trial again.
-    """
-
-    home = "../"
-    """Where a report links to the list of runs."""
-
-    def __init__(self, root: Path, load: Load, again: violations.Again | None = None) -> None:
-        self.root = root
-        self._load = load
-        self._again = again
-        self._one_at_a_time = threading.Lock()  # matplotlib is not made for threads
-        self._kept: OrderedDict[str, tuple[object, bytes]] = OrderedDict()
-
-    def entries(self) -> list[index.Entry]:
-        """The runs, with the addresses of their reports."""
-        return [
-            each if each.trouble else replace(each, report=f"{quote(each.name)}/") for each in index.entries(self.root)
-        ]
-
-    def index(self) -> bytes:
-        """The list of runs."""
-        return index.page(self.root, self.entries()).encode()
-
-    def report(self, name: str) -> bytes:
-        """The report of a run: the stored one if it is the user's, up to date and of this version, or a new one.
-
-        Raises:
-            Refused: there is no such run, or it cannot be shown.
-        """
-        folder = self.root / name
-        if folder.is_symlink() or not folder.is_dir() or not is_run(folder):
-            raise not_found()
-        try:
-            state = state_of(folder)
-            with self._one_at_a_time:
-                kept = self._kept.get(name)
-                if kept is None or kept[0] != state:
-                    kept = state, self._written(folder, state) or self._rendered(folder)
-                    self._kept[name] = kept
-                self._kept.move_to_end(name)
-                while len(self._kept) > KEPT:
-                    self._kept.popitem(last=False)
-        except UsageError as error:
-            why = index.without_root(str(error), self.root)
-            raise Refused(HTTPStatus.NOT_FOUND, f"The run cannot be shown: {why}.") from None
-        return kept[1].replace(HOME.encode(), f'<a href="{self.home}">all runs</a> · '.encode(), 1)
-
-    def trial(self, name: str, key: str) -> bytes:
-        """The page of a trial of a sweep or a study, as ``bench report --trial`` writes it.
-
-        Raises:
-            Refused: there is no such sweep or trial.
-        """
-        from ..trials import alone
-
-        folder = self.root / name
-        if folder.is_symlink() or not holds_trials(folder):
-            raise not_found()
-        try:
-            state_of(folder)  # which refuses links
-            with self._one_at_a_time:
-                result = self._load(folder)
-                row = row_with(key, result.whole.rows, result.folder_of)
-                html = alone.page(result, row, alone.replay_installed, self._again)
-        except UsageError as error:
-            why = index.without_root(str(error), self.root)
-            raise Refused(HTTPStatus.NOT_FOUND, f"The trial cannot be shown: {why}.") from None
-        return html.replace(HOME, f'<a href="{self.home}">all runs</a> · <a href="./">the report</a> · ', 1).encode()
-
-    @staticmethod
-    def _written(folder: Path, state: tuple[tuple[str, int, int], ...]) -> bytes | None:
-        file = folder / "report.html"
-        newest = max((changed for name, changed, _ in state if not name.startswith("violations/")), default=0)
-        if not file.is_file() or file.stat().st_mtime_ns < newest:
-            return None
-        html = (own_page(file.read_bytes().decode(errors="replace")) or "").encode()
-        # one of another version, whose script would not run
-        return html if any(b"<script>" + each + b"</script>" in html for each in scripts()) else None
-
-    def _rendered(self, folder: Path) -> bytes:
-        from ..render import kept_in, page
-
-        if (folder / ANSWER).is_file():
-            return answer.page(answer.load(folder), folder).encode()
-        result = self._load(folder)
-        return page(result, kept_in(folder), write=False, again=self._again).encode()
-
-
 class Handler(BaseHTTPRequestHandler):
     """Answers one connection."""
 
@@ -278,6 +110,8 @@ class Handler(BaseHTTPRequestHandler):
     timeout = 15
     site: Site
     token: str
+    _admitted = False
+    """Whether the present request has the token."""
 
     @property
     def base(self) -> str:
@@ -308,23 +142,41 @@ class Handler(BaseHTTPRequestHandler):
     def _answer(self, respond: Callable[[list[str], bool], None]) -> None:
         if "Content-Length" in self.headers or "Transfer-Encoding" in self.headers:
             self.close_connection = True  # a body that is left unread must not be taken for the next request
+        self._admitted = False
         try:
             self._check_host()
             self._check_origin()
             self._check_token()
+            self._admitted = True
             respond(*parts_of(self.path))
         except Moved as moved:
             self._send(HTTPStatus.MOVED_PERMANENTLY, HTML, b"", {"Location": self.base + moved.to})
         except Refused as refused:
-            self._send(refused.status, TEXT, f"{refused}\n".encode())
+            self._refuse(refused)
         except BrokenPipeError, ConnectionResetError:
             self.close_connection = True
         except OSError, ValueError:  # a name that no file can have, a file that went away meanwhile
-            self._send(HTTPStatus.NOT_FOUND, TEXT, f"{not_found()}\n".encode())
+            self._refuse(not_found())
         except Exception as error:  # one broken run takes down no other
             traceback.print_exc()  # its text may name paths, so it stays out of the page
-            text = f"The page could not be made ({type(error).__name__}). The terminal of bench serve says why.\n"
-            self._send(HTTPStatus.INTERNAL_SERVER_ERROR, TEXT, text.encode())
+            text = f"The page could not be made ({type(error).__name__}). The terminal of bench serve says why."
+            self._refuse(Refused(HTTPStatus.INTERNAL_SERVER_ERROR, text))
+
+    def _refuse(self, refused: Refused) -> None:
+        """A browser gets a page that leads on, and a script gets the sentence."""
+        if self._wants_page:
+            self._send(refused.status, HTML, refusal_page(refused, f"{self.base}/" * self._admitted).encode())
+        else:
+            self._send(refused.status, TEXT, f"{refused}\n".encode())
+
+    @property
+    def _wants_page(self) -> bool:
+        return self.command == "GET" and "text/html" in self.headers.get("Accept", "")
+
+    @property
+    def query(self) -> dict[str, str]:
+        """The values after the question mark of the request."""
+        return dict(parse_qsl(urlsplit(self.path).query))
 
     def _check_host(self) -> None:
         address: Any = self.server.server_address
@@ -361,7 +213,7 @@ class Handler(BaseHTTPRequestHandler):
                 raise Moved(f"/{self.path}")
         elif any(map(self._is_token, TOKEN_IN_QUERY.findall(self.path))):
             self.path = TOKEN_IN_QUERY.sub("", self.path).rstrip("?&")
-            if self.command == "GET" and "text/html" in self.headers.get("Accept", ""):
+            if self._wants_page:
                 raise Moved(self.path)
         else:
             raise Refused(HTTPStatus.FORBIDDEN, "Open the address that bench serve has printed, with its token.")
@@ -372,10 +224,14 @@ class Handler(BaseHTTPRequestHandler):
     def _found(self, names: list[str], folder: bool) -> tuple[str, bytes]:
         if not names:
             return HTML, self.site.index()
+        if names == ["compare"] and not folder and (query := self.query):
+            return HTML, self.site.comparison(query.get("before", ""), query.get("after", ""), "force" in query)
         if len(names) == 1 and not folder:
             if (self.site.root / names[0]).is_dir():
                 raise Moved(f"/{quote(names[0], safe='')}/")
-            raise not_found()
+            return HTML, self.site.document(names[0])
+        if names[1:] == ["progress"] and not folder:
+            return HTML, self.site.progress(names[0])
         if len(names) == 1 or names[1:] == ["report.html"]:
             return HTML, self.site.report(names[0])
         if len(names) == 2 and not folder and (trial := TRIAL_PAGE.fullmatch(names[1])):
@@ -398,14 +254,6 @@ class Handler(BaseHTTPRequestHandler):
 
     def log_message(self, format: str, *args: Any) -> None:
         """Nothing: the reader is at the same machine."""
-
-
-class Moved(Exception):
-    """A request that is sent on to another path of this server, which is given without the token."""
-
-    def __init__(self, to: str) -> None:
-        super().__init__(to)
-        self.to = to
 
 
 class Server(ThreadingHTTPServer):

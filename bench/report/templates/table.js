@@ -78,7 +78,7 @@ for (const tools of document.querySelectorAll(".tools")) {
   const phone = matchMedia("(max-width: 40rem)");
   const fit = () => {
     for (const box of phone.matches ? document.querySelectorAll(".scroll") : []) {
-      const table = box.querySelector(":scope > table:not(.cards)");
+      const table = box.querySelector(":scope > table:not(.cards, .harms)");
       if (!table || !table.tHead || box.scrollWidth <= box.clientWidth + 1) continue;
       const names = [...table.tHead.rows[0].cells].map((head) => head.textContent);
       for (const row of table.tBodies[0].rows) [...row.cells].forEach((cell, column) => { cell.dataset.name = names[column]; });
@@ -91,7 +91,7 @@ for (const tools of document.querySelectorAll(".tools")) {
 }
 
 // A line breaks neither within an option, such as --heartbeat-interval=20, nor between a number and its unit.
-for (const element of document.querySelectorAll(".answer p, .paste, .comparison tbody :is(th, td), .details li, #steps li, #defaults li, dd")) {
+for (const element of document.querySelectorAll(".answer p, .paste, .comparison tbody :is(th, td), .changes td.number, .details li, #steps li, #defaults li, dd")) {
   for (const text of [...element.childNodes].filter((node) => node.nodeType === Node.TEXT_NODE)) {
     const parts = text.data.split(/(\(?--[a-z]\S*|(?<!\S)\(?\d[\d.,-]* (?:[mµn]?s|min|h)[).,:;]*(?!\S))/);
     const whole = (part) => Object.assign(document.createElement("span"), { className: "whole", textContent: part });
@@ -117,7 +117,8 @@ for (const element of document.querySelectorAll(".answer p, .paste, .comparison 
 }
 
 // A plot is larger while it has the focus. If a link in it took the focus, it would move away before the click ends.
-for (const link of document.querySelectorAll("svg.figure a")) link.addEventListener("mousedown", (event) => event.preventDefault());
+for (const plot of document.querySelectorAll("figure:not(.picture) > svg.figure")) plot.parentElement.tabIndex = 0;
+document.addEventListener("mousedown", (event) => { if (event.target.closest("figure a")) event.preventDefault(); });
 
 // Each plot can be saved as SVG. The file gets the colours of the light scheme, as there is no page around it.
 for (const plot of document.querySelectorAll("figure > svg.figure")) {

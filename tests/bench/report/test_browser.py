@@ -13,8 +13,10 @@ from xml.etree import ElementTree
 import msgspec
 import pytest
 
+from bench.compare.page import of_folders
 from bench.report import render
-from bench.report.pages.serving import Server, Site
+from bench.report.pages.serving import Server
+from bench.report.pages.site import Site
 from bench.report.sources import load
 from bench.report.trials.cells import SMALL_SWEEP, cells_of
 from bench.results.answer import Choice, Comparison, words
@@ -93,12 +95,12 @@ def clean(tab: Page, file: Path, fragment: str = "") -> None:
             assert tab.run("document.documentElement.scrollWidth") <= width
         if width == PHONE:
             assert set(tab.run(SIDEWAYS)) <= {"diagram", "picture", "picture wide"}, "a table scrolls sideways"
-            assert tab.run(SMALLEST_TEXT) >= 7.5, "a drawing was scaled down too far"
+            assert tab.run(SMALLEST_TEXT) >= 8, "a drawing was scaled down too far"
 
 
 @contextmanager
 def serving(root: Path) -> Iterator[Server]:
-    with Server(Site(root, load), 0) as server:
+    with Server(Site(root, load, command_of, of_folders), 0) as server:
         thread = threading.Thread(target=server.serve_forever, kwargs={"poll_interval": 0.05})
         thread.start()
         try:

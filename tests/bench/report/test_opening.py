@@ -11,7 +11,7 @@ from bench.cli import main
 from bench.report import render
 from bench.report.pages import index, markdown
 from bench.report.pages.first_screen import opening, split
-from bench.report.pages.serving import Site
+from bench.report.pages.site import Site
 from bench.report.plotting.panels import general_panels
 from bench.report.render import Drawn, Kept, kept_in, page
 from bench.report.sources import load

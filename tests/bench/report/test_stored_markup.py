@@ -6,7 +6,7 @@ import msgspec
 import pytest
 from matplotlib.figure import Figure
 
-from bench.report.pages.serving import Site
+from bench.report.pages.site import Site
 from bench.report.plotting.pictures import to_svg
 from bench.report.render import Kept, kept_in, render, write_page
 from bench.report.sources import load

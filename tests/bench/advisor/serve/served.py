@@ -16,7 +16,7 @@ import psutil
 
 from bench.advisor.serve.bounds import Bounds
 from bench.advisor.serve.server import AskingServer
-from bench.report.pages.serving import Site
+from bench.report.pages.site import Site
 from bench.report.sources import load
 
 GC_LOG = "".join(

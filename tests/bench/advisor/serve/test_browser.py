@@ -84,21 +84,27 @@ def test_a_user_asks_stops_and_finds_runs(tmp_path: Path, width: int) -> None:
 
         tab.type("#input-ttl", "30s")
         tab.type("#input-workers", "3")
+        tab.type("#input---budget", "70")
         tab.click("[type=submit]")
         assert shown(tab, "#progress") and not shown(tab, ".wrong")
         assert ended(tab) == "answered"
         for _ in range(2):  # a reload shows the same
-            assert shown(tab, "#result .answer")[0].startswith("Unsafe") and shown(tab, "#result .recommended")
+            assert shown(tab, "#result .answer.invalid")[0].startswith("Unsafe") and shown(tab, "#result .recommended")
             assert "7.9 s" in shown(tab, "#assumes")[0] and len(shown(tab, "#result .paste")) > 1
-            command = "bench ask lock-ttl system=redis ttl=30s job=20s..90s workers=3 pauses=pauses.txt"
+            command = "bench ask lock-ttl system=redis ttl=30s job=20s..90s workers=3 pauses=pauses.txt --budget 70"
             assert shown(tab, "#command") == [command]
             assert tab.run(f"document.querySelector('{PAUSES} textarea').value") == GC_LOG
             sound(tab, width, "answer")
             tab.open(tab.run("location.href"))
             assert ended(tab) == "answered"
         tab.follow("#report")
-        assert shown(tab, ".answer")[0].startswith("Unsafe")
+        assert shown(tab, ".answer.invalid")[0].startswith("Unsafe")
         sound(tab, width, "report")
+        tab.follow(".eyebrow a[href*=lock-ttl]")
+        assert tab.run("['ttl', 'job'].map(name => document.getElementById(`input-${name}`).value)") == [
+            "30s",
+            "20s..90s",
+        ]
 
         tab.open(server.address(f"ask/{SLOW}"))
         (tmp_path / "my <b>gc.log").write_text(GC_LOG)

@@ -67,9 +67,10 @@ def test_every_question_has_a_form_whose_defaults_parse(client: Client, name: st
     status, html = client.ask(f"/ask/{name}")
     tags = Tags(html).found
     shown = {each["data-name"]: json.loads(each["data-default"]) for _, each in tags if "data-default" in each}
+    assert shown.pop("--budget") == "60"
     assert status == 200 and list(shown) == [each.name for each in fields_of(question(name))]
     labelled = {each["for"] for tag, each in tags if tag == "label" and "for" in each}
-    assert labelled - {"files"} == {f"input-{key}" for key in shown}
+    assert labelled - {"files", "input---budget"} == {f"input-{key}" for key in shown}
     systems = next((each.options for each in fields_of(question(name)) if each.name == "system"), ("",))
     for system in systems:
         values = {key: each if isinstance(each, str) else each.get(system, "") for key, each in shown.items()}
@@ -239,3 +240,17 @@ def test_no_page_says_where_the_runs_are(client: Client, tmp_path_factory: pytes
     for path in ("/", "/broken/"):
         text = client.ask(path)[1]
         assert "broken/answer.json is not an answer" in text and str(root) not in text
+
+
+def test_a_form_can_raise_the_budget_and_then_runs_longer() -> None:
+    asked = accepted("lock-ttl", {"ttl": "30s", "--budget": "120s"})
+    assert (asked.budget_s, asked.typed) == (120, [("ttl", "30s")])
+    assert asked.command == "bench ask lock-ttl ttl=30s --budget 120"
+    assert [Bounds().seconds_for(each) for each in (None, 5, 120)] == [180, 180, 360]
+
+
+@pytest.mark.parametrize("budget", ["0", "601", "nan", "-1", "2m", "5 --live"])
+def test_an_invalid_budget_is_refused_at_its_field(budget: str) -> None:
+    with pytest.raises(Wrong) as refused:
+        accepted("lock-ttl", {"--budget": budget})
+    assert list(refused.value.messages) == ["--budget"]

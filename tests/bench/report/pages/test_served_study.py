@@ -11,7 +11,8 @@ import pytest
 
 import bench
 from bench.report.pages import index
-from bench.report.pages.serving import Server, Site
+from bench.report.pages.serving import Server
+from bench.report.pages.site import Site
 from bench.report.sources import load
 from bench.report.tables.search import tried
 from bench.report.trials.cells import SMALL_SWEEP, cells_of

@@ -14,7 +14,8 @@ import pytest
 from bench.checkers.harm import Harm, told
 from bench.errors import UsageError
 from bench.report.pages import index
-from bench.report.pages.serving import Server, Site
+from bench.report.pages.serving import Server
+from bench.report.pages.site import Site
 from bench.report.sources import load
 from bench.spec.command import command_of
 from bench.sweep import RunFolder

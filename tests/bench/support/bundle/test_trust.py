@@ -11,7 +11,7 @@ import pytest
 
 import bench
 from bench.errors import UsageError
-from bench.report.pages.serving import Site
+from bench.report.pages.site import Site
 from bench.report.sources import load
 from bench.results.result import SweepResult
 from bench.results.store import RunFolder
