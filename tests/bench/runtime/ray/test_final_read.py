@@ -21,7 +21,7 @@ KEYS, CLIENTS, MS = 640, 8, 1_000_000
 
 
 class Store:
-    """Answers a generator's reads in virtual time: each travels for ``travel``, and occupies one server for ``work``."""
+    """Answers a generator's reads in virtual time: each travels for ``travel``, and takes one server ``work``."""
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch, rate: float | None, travel: int, work: int) -> None:
         self.now = self.free_at = self.most_in_flight = 0
