@@ -1,5 +1,6 @@
 # Two commands do everything on a fresh clone: `make demo` and `make test`.
-PYTHON ?= python$(shell cat .python-version)
+VERSION := $(shell cat .python-version)
+UV := $(shell command -v uv)
 VENV := .venv
 BIN := $(VENV)/bin
 STAMP := $(VENV)/.installed
@@ -14,12 +15,30 @@ setup: $(STAMP)
 # venv writes `activate` last, so an environment without it is unfinished.
 CHECK := .ci/check_python.py
 USABLE := test -f $(BIN)/activate && $(BIN)/python $(CHECK) && { $(BIN)/python -m pip --version || $(BIN)/python -m ensurepip; }
+CHOSEN := $(or $(PYTHON),python$(VERSION))
+FOUND = command -v $(CHOSEN) >/dev/null || { echo "quorumbench needs Python $(VERSION), and $(CHOSEN) was not found." >&2; false; }
+ADVICE = echo "Install uv, which fetches that Python for you (pipx install uv, or https://docs.astral.sh/uv), and run make again." >&2; \
+	echo "Or install Python $(VERSION) (https://www.python.org/downloads), and run: make PYTHON=/path/to/python$(VERSION) setup" >&2
+SUITABLE = { $(FOUND); } && $(CHOSEN) $(CHECK) || { $(ADVICE); exit 1; }
+
+# uv finds or fetches a Python that pyproject.toml admits, unless PYTHON names one.
+ifeq ($(UV),)
+INSTALL := $(BIN)/python -m pip install --quiet --disable-pip-version-check -c constraints.txt
+else
+INSTALL := "$(UV)" pip install --quiet --compile-bytecode --python $(BIN)/python -c constraints.txt
+endif
+ifeq ($(if $(PYTHON),,$(UV)),)
+CREATE = $(SUITABLE); $(CHOSEN) -m venv --clear $(VENV)
+else
+ADMITTED := $(shell sed -n 's/^requires-python = "\([^"]*\)".*/\1/p' pyproject.toml)
+CREATE = "$(UV)" venv --quiet --clear --seed --python "cpython$(ADMITTED)" $(VENV) && $(BIN)/python $(CHECK)
+endif
 
 # An upgrade of the system may have removed the Python to which the environment links.
 $(STAMP): pyproject.toml constraints.txt $(if $(realpath $(BIN)/python),,no-python)
-	@{ $(USABLE); } >/dev/null 2>&1 || { $(PYTHON) $(CHECK) && $(PYTHON) -m venv --clear $(VENV); }
+	@{ $(USABLE); } >/dev/null 2>&1 || { $(CREATE); }
 	@echo "installing quorumbench and its dependencies into $(VENV) (a few minutes the first time)"
-	@$(BIN)/python -m pip install --quiet --disable-pip-version-check -c constraints.txt -e ".[dev]"
+	@$(INSTALL) -e ".[dev]"
 	@touch $(STAMP)
 
 SIMULATE = $(shell $(BIN)/python -c 'from bench.support.platforms import is_linux; print("" if is_linux() else "--runtime sim")')
@@ -53,7 +72,7 @@ performance: setup
 
 # The manual as a static site with a search, in build/site. It needs no network and no server.
 docs: setup
-	@$(BIN)/python -m pip install --quiet --disable-pip-version-check -c constraints.txt -e ".[docs]"
+	@$(INSTALL) -e ".[docs]"
 	$(BIN)/python -m bench.tools.refresh.site
 
 PYTEST := $(BIN)/python -m pytest

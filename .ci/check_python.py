@@ -7,7 +7,8 @@ import platform
 import sys
 import sysconfig
 
-VERSION = (3, 14)
+VERSION = (3, 14, 2)
+"""On earlier patch releases, each call to an async actor leaks memory."""
 MACHINES = (("Linux", "x86_64"), ("Linux", "aarch64"), ("Darwin", "arm64"))
 
 
@@ -20,12 +21,10 @@ def objection():
     if system == "Linux" and platform.libc_ver()[0] != "glibc":
         return "quorumbench needs Ray, which has wheels only for a Linux with glibc."
     kind = "free-threaded CPython" if sysconfig.get_config_var("Py_GIL_DISABLED") else platform.python_implementation()
-    if kind != "CPython" or sys.version_info[:2] != VERSION:
-        needed, this = (f"{major}.{minor}" for major, minor in (VERSION, sys.version_info[:2]))
-        return (
-            f"quorumbench needs standard CPython {needed}, the latest that Ray supports, and this is {kind} {this}. "
-            f"Choose another, as in: make PYTHON=python{needed} setup"
-        )
+    if kind != "CPython" or sys.version_info[:2] != VERSION[:2] or sys.version_info[:3] < VERSION:
+        needed, this = (".".join(map(str, version[:3])) for version in (VERSION, sys.version_info))
+        series = needed.rpartition(".")[0]
+        return f"quorumbench needs standard CPython {needed} or a later {series}, and this is {kind} {this}."
     return ""
 
 

@@ -58,8 +58,11 @@ def fake_python(path: Path, disguise: str = "") -> Path:
 
 
 def make(clone: Path, *words: str, **variables: str) -> subprocess.CompletedProcess[str]:
+    """Run make as on a machine without uv, unless ``words`` name one."""
     environment = {name: value for name, value in os.environ.items() if not name.startswith("MAKE")} | variables
-    return subprocess.run(["make", *words], cwd=clone, env=environment, capture_output=True, text=True, check=False)
+    environment.pop("PYTHON", None)
+    command = ["make", "UV=", *words]
+    return subprocess.run(command, cwd=clone, env=environment, capture_output=True, text=True, check=False)
 
 
 def set_up(clone: Path) -> list[str]:
@@ -72,18 +75,38 @@ def set_up(clone: Path) -> list[str]:
     ("disguise", "said"),
     [
         (NEXT_PYTHON, "and this is CPython 3.15"),
-        ("sys.version_info = (3, 9, 6)", "this is CPython 3.9. Choose another, as in: make PYTHON=python3.14"),
+        ("sys.version_info = (3, 9, 6)", "this is CPython 3.9.6"),
+        ("sys.version_info = (3, 14, 1)", "this is CPython 3.14.1"),
         ("platform.python_implementation = lambda: 'PyPy'", "this is PyPy"),
         ("sysconfig.get_config_vars()['Py_GIL_DISABLED'] = 1", "this is free-threaded"),
         ("platform.system, platform.machine = lambda: 'Darwin', lambda: 'x86_64'", "this is Darwin on x86_64"),
         ("platform.system, platform.machine, platform.libc_ver = 'Linux'.strip, 'x86_64'.strip, lambda: ' '", "glibc"),
     ],
-    ids=["too new", "too old", "PyPy", "free-threaded", "Intel Mac", "musl"],
+    ids=["too new", "too old", "leaking", "PyPy", "free-threaded", "Intel Mac", "musl"],
 )
 def test_a_python_without_a_wheel_of_ray_is_refused_before_any_change(clone: Path, disguise: str, said: str) -> None:
     done = make(clone, "demo", f"PYTHON={fake_python(clone / 'python', disguise)}")
     assert done.returncode == 2 and said in done.stderr, done.stderr
     assert not (clone / "calls").exists() and not (clone / ".venv").exists()
+
+
+def test_a_missing_python_is_named_with_both_ways_to_get_it(clone: Path) -> None:
+    (clone / ".python-version").write_text("3.99\n")
+    done = make(clone, "demo")
+    missing, with_uv, without, _ = done.stderr.splitlines()
+    assert done.returncode == 2 and "python3.99" in missing and "uv" in with_uv and "PYTHON=" in without
+    assert not (clone / ".venv").exists()
+
+
+@pytest.mark.parametrize("chosen", [False, True])
+def test_uv_installs_and_provides_the_python_unless_one_is_chosen(clone: Path, chosen: bool) -> None:
+    python = fake_python(clone / "python")
+    create = f"mkdir -p .venv/bin && cp {python} .venv/bin"
+    uv = program(clone / "uv", f'#!/bin/sh\necho "uv $*" >>calls\n[ "$1" != venv ] || {{ {create}; }}\n')
+    done = make(clone, "setup", f"UV={uv}", *[f"PYTHON={python}"] * chosen)
+    created, filled = (clone / "calls").read_text().splitlines()
+    assert done.returncode == 0 and filled.startswith("uv pip install") and "constraints.txt" in filled
+    assert created == "venv --clear" if chosen else "cpython>=3.14.2,<3.15" in created
 
 
 @pytest.mark.parametrize("state", ["absent", "empty", "interrupted", "of a refused Python", "of a removed Python"])

@@ -174,7 +174,7 @@ class Cluster:
             lines = [line.strip() for line in str(error).strip().splitlines() if line.strip()]
             if lines and lines[0].startswith("Version mismatch"):
                 what = " ".join(lines).rstrip(".")
-                raise UsageError(f"{what}: use the same Ray and Python as the cluster") from error
+                raise UsageError(f"{what}: use the cluster's versions of Ray and Python, down to the patch") from error
             what = lines[0].rstrip(".") if lines else type(error).__name__
             hint = "If the machine is busy, try again; otherwise check the limit on open files (ulimit -n)"
             raise HarnessError(f"Ray did not start: {what}. {hint}") from error
