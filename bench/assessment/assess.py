@@ -72,6 +72,7 @@ from ..workload.loads import beyond, figures, kind_of, writes_of
 from . import machine
 from .bias import project
 from .judgement import harm_of, timed, verdicts_of
+from .late_timers import with_late_timers
 from .tour_steps import with_step
 from .void import Void, not_preloaded, vacuous, why_void
 
@@ -247,8 +248,11 @@ def assess(
         spec=trial,
         provenance=provenance,
     )
-    phases = fault_phases(requests, _outages(result, gap)) if trial.nemesis is None else None
-    result = msgspec.structs.replace(result, fault_phases=phases, metrics=metrics | until_fault_end(result, gap))
+    outages, metrics = _outages(result, gap), metrics | until_fault_end(result, gap)
+    phases = fault_phases(requests, outages) if trial.nemesis is None else None
+    result = msgspec.structs.replace(
+        result, fault_phases=phases, metrics=metrics, bias=with_late_timers(record, outages)
+    )
     return result if record.floor is None else with_floor(result, record.floor)
 
 

@@ -14,12 +14,16 @@ TYPICAL, TAIL, LONGEST = "held_up_p50_s", "held_up_p99_s", "held_up_s"
 
 
 class Delay(NamedTuple):
-    """The delays of one cause: their median, their 99th percentile and the longest one, in seconds."""
+    """The delays of one cause: their median, their 99th percentile and the longest one, in seconds.
+
+    ``in_outage_s`` is the longest one within an outage; None if the trial did not record when they occurred.
+    """
 
     cause: str
     typical_s: float
     tail_s: float
     longest_s: float
+    in_outage_s: float | None = None
 
     def of(self, column: str) -> float:
         """The value that enters one of the three columns."""
@@ -42,16 +46,27 @@ def _of_processes(result: Result, bias: Bias) -> Iterator[Delay]:
     yield Delay("requests sent late", *late)
     yield Delay("late links", bias.link_lateness_p50_s, bias.link_lateness_p99_s, bias.link_lateness_max_s)
     yield Delay("garbage collection", 0.0, 0.0, bias.gc_pause_max_s)
-    # A fault that stops a node, or the node's own work, makes its timers late too. That is the system's behaviour.
-    stopped = bool(result.spec.speeds) or any(fault.kind in STOPPING for fault in result.faults)
-    if not stopped and all((cost.load_cpu or 0.0) < BUSY_NODE for cost in result.costs.values()):
-        yield Delay("late timers", bias.timer_lateness_p50_s, bias.timer_lateness_p99_s, bias.timer_lateness_max_s)
+    yield from _of_timers(result, bias)
     # Processes that lose a share of their CPU time add at most that share to a typical response.
     response_s = result.served_s.p50 or 0.0
     yield Delay("CPU steal", *[bias.steal * response_s] * 3)
     throttled_s = max((machine.throttled_s or 0.0 for machine in bias.machines), default=0.0)
     if throttled_s and result.duration_s:
         yield Delay("a CPU quota", *[min(1.0, throttled_s / result.duration_s) * response_s] * 3)
+
+
+def _of_timers(result: Result, bias: Bias) -> Iterator[Delay]:
+    """A fault that stops a node, or the node's own work, makes its timers late too. That is the system's behaviour."""
+    if result.spec.speeds or any((cost.load_cpu or 0.0) >= BUSY_NODE for cost in result.costs.values()):
+        return
+    quantiles = bias.timer_lateness_p50_s, bias.timer_lateness_p99_s
+    stopped = any(fault.kind in STOPPING for fault in result.faults)
+    if bias.timer_delay_s is not None:
+        # The quantiles include what such a fault delayed, so only the longest delay is known beside one.
+        typical_s, tail_s = (0.0, 0.0) if stopped else quantiles
+        yield Delay("late timers", typical_s, tail_s, bias.timer_delay_s, bias.timer_delay_in_outage_s)
+    elif not stopped:
+        yield Delay("late timers", *quantiles, bias.timer_lateness_max_s)
 
 
 def _of_disks(result: Result) -> Iterator[Delay]:

@@ -5,7 +5,7 @@ from typing import Literal
 
 import msgspec
 
-from ..summary.disturbance import delay_s, disturbances_of
+from ..summary.disturbance import disturbances_of
 from ..summary.metrics import counts
 from .changes import Pair
 from .sides import Side
@@ -46,6 +46,6 @@ def _of_side(which: Which, side: Side, by_cell: dict[str, list[Pair]]) -> Iterat
         for at, trial in enumerate(trials):
             own = {metric: delay for metric, delays in by_metric if (delay := delays[at])}
             if own:
-                length_s, cause = max((delay_s(delay, metric), delay.cause) for metric, delay in own.items())
+                length_s, cause = max((delay.delay_s, delay.cause) for delay in own.values())
                 names = tuple(metric.name for metric in own)
                 yield HeldUp(side=which, cell=cell, seed=trial.seed, metrics=names, cause=cause, delay_s=length_s)

@@ -27,7 +27,6 @@ from ..results.result import Conclusion, Panel, SweepResult
 from ..results.store import Description, Row, left_out
 from ..results.stored_trials import read_result
 from ..subject import title_of
-from ..summary import summarize
 from ..summary.explanation.found import Explanation
 from ..support.atomic import write_file
 from ..support.collector import infrequent_gc
@@ -36,7 +35,6 @@ from ..support.limits import LimitExceeded
 from ..trial import Result
 from ..units import listed, plural
 from . import stored_markup
-from .benchmark.disturbance import count_disturbed
 from .pages import harm, logs, violations
 from .pages.first_screen import COMMANDS, Opening, opening
 from .pages.long_parts import LongParts
@@ -330,9 +328,7 @@ def page(
 
 def badges_of(result: SweepResult, top: Opening) -> list[tuple[str, str]]:
     """Return the text and the look of each badge below the answer."""
-    summary = summarize(result)
-    disturbed = sum(count_disturbed(group, summary.measures) for group in summary.groups if group.runtime == "ray")
-    return model.totals(result) + [(f"▲ {disturbed:,} disturbed", "amber")] * bool(disturbed)
+    return model.totals(result) + [(f"▲ {top.disturbed:,} disturbed", "amber")] * bool(top.disturbed)
 
 
 def _placed_plots(result: SweepResult, kept: Kept, top: Opening) -> tuple[list[Drawn], list[Drawn]]:

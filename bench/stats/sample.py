@@ -24,6 +24,7 @@ class Sample:
         values: for each seed whose range has an estimate within it, and is not only a bound, that estimate.
         q: the quantile that is compared.
         spread: that it shares with the other settings of its contest.
+        undisturbed: for each seed whose trial a machine disturbed, the best value that it could have had otherwise.
     """
 
     ranges: Mapping[int, tuple[float, float]]
@@ -35,6 +36,7 @@ class Sample:
     values: Mapping[int, float] = field(default_factory=dict)
     q: float = 0.5
     spread: Spread | None = None
+    undisturbed: Mapping[int, float] = field(default_factory=dict)
 
     @classmethod
     def of(cls, readings: Mapping[int, tuple[float, float, float] | None], maximise: bool) -> Sample:
@@ -99,12 +101,20 @@ class Sample:
         """Whether its median is better. A bound leads only a value beyond it, and never another bound."""
         return is_above(other.costs[0], self.costs[1], margin)
 
+    def is_excused_against(self, better: Sample) -> bool:
+        """Whether another sample leads it, but by no more than the disturbances of its own trials can account for."""
+        if not self.undisturbed or not better.ranges or not better.leads(self):
+            return False
+        hoped = [self.undisturbed.get(seed, point) for seed, point in zip(self.ranges, self.points, strict=True)]
+        own, theirs = (_quantile(each, self.q) for each in (hoped, better.points))
+        return not (is_above(theirs, own) if self.maximise else is_above(own, theirs))
+
     def beats(self, other: Sample, standard: Standard | int = ANSWER, by: float = 0.0, *, comparisons: int = 1) -> bool:
         """Whether the trials show that it is better, by more than a share. What was measured beats what was not."""
         if not other.ranges:
             return len(self.ranges) >= FEWEST
         standard = standard_of(standard, comparisons)
-        if not self.leads(other, standard.margin):
+        if not self.leads(other, standard.margin) or other.is_excused_against(self):
             return False
         small, large = (other, self) if self.maximise else (self, other)
         # The ranges are apart. Their ends vary more than the estimates do, so chance is ruled out on the latter.
@@ -140,3 +150,8 @@ class Sample:
         if self.leads(other) or other.leads(self):
             return False
         return self.at_most_worse(other, EQUAL) and other.at_most_worse(self, EQUAL)
+
+
+def _quantile(values: list[float], q: float) -> float:
+    """The values may be infinite, so no other quantile than the median lies between two of them."""
+    return median(values) if q == 0.5 else sorted(values)[round(q * (len(values) - 1))]

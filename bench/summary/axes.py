@@ -2,9 +2,10 @@
 
 import math
 from collections.abc import Collection, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 from itertools import permutations
+from statistics import fmean, median
 from typing import Any
 
 import numpy as np
@@ -13,7 +14,7 @@ from ..errors import UsageError
 from ..metrics.catalog import LATENCIES
 from ..metrics.ranges import range_of
 from ..results.grid import UNUSED, axis_title, show
-from ..stats.decision import EQUAL
+from ..stats.decision import EQUAL, is_above
 from ..stats.significance import ALPHA
 from ..stats.variance import Array, Fit, Term, fit_effects
 from ..subject import subject_of
@@ -45,6 +46,7 @@ class AxisEffect:
         differs: the estimates at these two differ by more than 5%, and ``shown``: that is no chance.
         least, most: the ends of the 95% interval of that difference, as shares. They are infinite with too few trials.
         interacts: the share of the variation in its interactions.
+        excused: they differ by no more than the machine disturbed the trials at the worst value, so it is not shown.
     """
 
     axis: str
@@ -59,6 +61,7 @@ class AxisEffect:
     least: float
     most: float
     interacts: float
+    excused: bool = False
 
     @property
     def hardly_matters(self) -> bool:
@@ -94,6 +97,8 @@ class Variation:
         values: those of each axis, in their order, and ``ordered``: the axes whose values are no names.
         fit: of the metric, or of its logarithm if ``logarithmic``. Its levels are then geometric means.
         censored: in some trials the metric had no finite value, and its lower bound counts instead.
+        gains: for each cell that the machine disturbed, the factor by which its median could have differed otherwise.
+            The other cells have 1.
     """
 
     measure: Measure
@@ -102,6 +107,7 @@ class Variation:
     fit: Fit
     logarithmic: bool
     censored: bool
+    gains: Mapping[Group, float] = field(default_factory=dict)
 
     @cached_property
     def effects(self) -> list[AxisEffect]:
@@ -112,7 +118,8 @@ class Variation:
     def changing(self) -> set[str]:
         """The axes that are shown to change the metric, or that seem to and explain more than chance does."""
         chance = max(self.fit.chance + self.fit.rest, SLIGHT_SHARE)
-        alone = {each.axis for each in self.effects if each.shown or (each.differs and each.share > chance)}
+        seeming = {each.axis for each in self.effects if each.differs and each.share > chance and not each.excused}
+        alone = seeming | {each.axis for each in self.effects if each.shown}
         pair = self.interaction
         return alone | ({pair.first.axis, pair.second.axis} if pair.shown else set())
 
@@ -149,6 +156,7 @@ class Variation:
         gap = max(changes, key=self.fit.value) - min(changes, key=self.fit.value)
         claims = len(pairs) * math.comb(len(first.values), 2) * math.comb(len(changes), 2)
         shown = self._relative(self.fit.value(gap)) > EQUAL and self._excludes_zero(gap, pair, claims)
+        shown = shown and not first.excused and not second.excused
         levels = [[self._level(each) for each in row] for row in weights]
         return Interaction(first, second, shares[pair], levels, shown)
 
@@ -161,12 +169,23 @@ class Variation:
         size, margin = self.fit.value(change), self.fit.margin(change, (at,), ALPHA)
         claims = len(self.values) * math.comb(len(levels), 2)
         differs = self.measure.differs(levels[low], levels[high])
-        shown = differs and self._excludes_zero(change, (at,), claims)
         best, worst = (high, low) if self.measure.maximise else (low, high)
+        excused = differs and self._is_excused(axis, worst, levels[worst], levels[best])
+        shown = differs and not excused and self._excludes_zero(change, (at,), claims)
         interacts = sum(share for term, share in self.fit.shares.items() if len(term) == 2 and at in term)
         least, most = self._relative(size - margin), self._relative((size + margin) / self.fit.kept[at,])
         share, values, ordered = self.fit.shares[at,], self.values[axis], axis in self.ordered
-        return AxisEffect(axis, share, values, levels, ordered, best, worst, differs, shown, least, most, interacts)
+        return AxisEffect(
+            axis, share, values, levels, ordered, best, worst, differs, shown, least, most, interacts, excused
+        )
+
+    def _is_excused(self, axis: str, worst: int, level: float, best_level: float) -> bool:
+        """Whether the cells at the worst value of an axis could have reached the best level if undisturbed."""
+        gains = [gain for group, gain in self.gains.items() if group.point[axis] == self.values[axis][worst]]
+        if all(each == 1 for each in gains):
+            return False
+        hoped = level * fmean(gains)
+        return not (is_above(best_level, hoped) if self.measure.maximise else is_above(hoped, best_level))
 
     def _excludes_zero(self, change: Array, term: Term, claims: int) -> bool:
         return abs(self.fit.value(change)) > self.fit.margin(change, term, ALPHA / claims)
@@ -203,7 +222,14 @@ def variation_of(measure: Measure, groups: Sequence[Group]) -> Variation | None:
         [{seed: scale(value) for seed, value in own.items()} for own in trials.values()],
     )
     censored = any(each and math.isinf(each.value) for group in trials for each in group.readings(measure))
-    return None if fit is None else Variation(measure, values, ordered, fit, logarithmic, censored)
+    gains = {group: _gain(own, group.undisturbed(measure)) for group, own in trials.items()}
+    return None if fit is None else Variation(measure, values, ordered, fit, logarithmic, censored, gains)
+
+
+def _gain(values: Mapping[int, float], undisturbed: Mapping[int, float]) -> float:
+    if not undisturbed or not (seen := median(values.values())):
+        return 1.0
+    return median(undisturbed.get(seed, value) for seed, value in values.items()) / seen
 
 
 def variations_of(

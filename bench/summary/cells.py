@@ -17,6 +17,7 @@ from ..spec.declaration import SETTING
 from ..spec.trial_options import TrialOptions
 from ..stats.decision import Frequency
 from ..trial import Result, Trial
+from .disturbance import undisturbed_values
 from .first_leaders import by_first_leader
 from .metrics import Estimate, Measure, Reading, columns_named, counts
 from .outcomes import frequencies
@@ -105,6 +106,10 @@ class Group:
     def by_seed(self, measure: Measure) -> dict[int, Reading | None]:
         """The :meth:`readings` by the seeds of their trials."""
         return {each.seed: found for each, found in zip(self.counted, self.readings(measure), strict=True)}
+
+    def undisturbed(self, measure: Measure) -> dict[int, float]:
+        """For each seed whose trial the machine disturbed, the best value that a metric could have had otherwise."""
+        return undisturbed_values(self.worst(measure).counted, measure)
 
     def estimate(self, measure: Measure) -> Estimate | None:
         """A metric over its trials; None if none of them measured it."""

@@ -107,6 +107,16 @@ class Decision:
         causes = [*self.ruled_out.values(), *self.doubts.values()]
         return self.ranking[: 1 + max((at for at, each in enumerate(self.ranking) if each in causes), default=0)]
 
+    @cached_property
+    def excused(self) -> dict[Group, Measure]:
+        """The cells in doubt that are behind the leader in a metric, by no more than the machine disturbed them."""
+        return {
+            group: cause
+            for group, cause in self.doubts.items()
+            if self.winner and isinstance(cause, Measure)
+            if sample_of(group, cause).is_excused_against(sample_of(self.winner, cause))
+        }
+
     @property
     def remaining(self) -> tuple[Group, ...]:
         """The cells that are not ruled out, the leader first."""
@@ -150,7 +160,8 @@ class Decision:
         """The ranked metrics in which the winner's median is better than that of the closest cell that remains."""
         if self.winner is None or not self.tied:
             return []
-        return [each for each in self.ranking if sample_of(self.winner, each).leads(sample_of(self.tied[0], each))]
+        pairs = ((each, sample_of(self.winner, each), sample_of(self.tied[0], each)) for each in self.ranking)
+        return [each for each, own, theirs in pairs if own.leads(theirs) and not theirs.is_excused_against(own)]
 
     @cached_property
     def stronger(self) -> Group | None:
@@ -212,7 +223,7 @@ def sample_of(group: Group, metric: Measure) -> Sample:
     """One metric of a cell, by seed."""
     cell = group.worst(metric)
     readings = {each.seed: metric.read(each) for each in cell.trials} if metric.harm else cell.by_seed(metric)
-    sample = Sample.of(readings, metric.maximise)
+    sample = replace(Sample.of(readings, metric.maximise), undisturbed=group.undisturbed(metric))
     if metric.quantile != 0.5 and sample.ranges:
         value, least, most = Reading.over(map(Reading, sample.points, sample.least, sample.most), metric.quantile)
         sample = replace(sample, estimate=(least, most), value=value, q=metric.quantile)

@@ -2,11 +2,15 @@
 
 A delay is compared with the median of the trial's cell, never with the trial's own value. Otherwise a trial would be
 marked less often the more it was harmed, and would be repeated because of its result.
+
+Whatever a disturbed trial's delays can have added to a metric is no evidence against its setting, so answers also
+compare its :func:`undisturbed_values`.
 """
 
 import math
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from statistics import median
+from typing import NamedTuple
 
 from ..assessment.held_up import LONGEST, TAIL, TYPICAL, Delay, delays
 from ..metrics.catalog import LATENCY_COLUMNS, LONGEST_OUTAGE, OUTAGE, THROUGHPUT
@@ -21,7 +25,8 @@ TIMES = {TYPICAL: 4, TAIL: 4, LONGEST: 1}
 """How often a request may meet such a delay: at each of about four hops, but the longest one only once."""
 LEAST_S = {TYPICAL: 0.001, TAIL: 0.005, LONGEST: 0.005}
 """An idle machine has delays up to these. They are part of every live number, and no other trial would avoid them."""
-_SINGLE = (OUTAGE, LONGEST_OUTAGE, "write_outage_s", "read_outage_s", "detection_s", "leaderless_s")
+_OUTAGES = (OUTAGE, LONGEST_OUTAGE, "write_outage_s", "read_outage_s")
+_SINGLE = (*_OUTAGES, "detection_s", "leaderless_s")
 _OF_STATISTIC = {
     "p50": TYPICAL,
     "mean": TYPICAL,
@@ -40,44 +45,86 @@ _AT_RISK = {
     CAPACITY: (TYPICAL, "p50_s"),
 }
 """For each metric that delays can change: the column of the delay, and the time with which it is compared."""
+_SLOWER = {"p50": 0.5, "p90": 0.1, "p95": 0.05, "p99": 0.01}
+_BEYOND = {name: _SLOWER.get(column.statistic) for name, column in LATENCY_COLUMNS.items()}
+"""For each percentile, the share of the requests that are slower."""
 
 
-def disturbances_of(trials: Sequence[Result], metric: Measure) -> list[Delay | None]:
+class Disturbance(NamedTuple):
+    """A delay that could have changed one metric of a trial.
+
+    Attributes:
+        cause: in words.
+        delay_s: its length: the median, the 99th percentile or the longest, whichever concerns the metric.
+        added_s: the most that it can have added to the time with which it is compared.
+        share: the same, as a share of that time in the median trial.
+    """
+
+    cause: str
+    delay_s: float
+    added_s: float
+    share: float
+
+
+def disturbances_of(trials: Sequence[Result], metric: Measure) -> list[Disturbance | None]:
     """For each trial of one cell, the largest delay if it could have changed this metric, and otherwise None."""
     if metric.built_in not in _AT_RISK or all(each.bias is None for each in trials):
         return [None] * len(trials)
     column, time = _AT_RISK[metric.built_in]
     trials = list(map(of_throughput, trials)) if metric.built_in == THROUGHPUT else trials
-    usual = measure(time).median(trials)
-    usual_s = math.nan if usual is None else usual.value
+    if (usual := measure(time).median(trials)) is None:
+        return [None] * len(trials)
+    usual_s = usual.value
     if math.isinf(usual_s):  # nothing lengthens that, but delays that slowed the served requests may have caused it
-        column, usual_s = TYPICAL, median(each.served_s.p50 or 0.0 for each in trials)
-    limit_s = _limit_s(column, usual_s)
+        column, time, usual_s = TYPICAL, "p50_s", median(each.served_s.p50 or 0.0 for each in trials)
     found = []
     for trial in trials:
-        largest = max(delays(trial), key=lambda delay: delay.of(column), default=None)
+        effects = [each for delay in delays(trial) for each in _effects(trial, delay, column, time, usual_s)]
+        if metric.name == THROUGHPUT:
+            effects += [each for delay in delays(trial) for each in _stalling(trial, delay, usual_s)]
         # An open loop that was sustained has its offered rate, whatever delayed it.
         exposed = metric.name != THROUGHPUT or trial.spec.workload.closed
-        if largest is None or largest.of(column) <= limit_s:
-            largest = _stalling(trial, usual_s) if metric.name == THROUGHPUT else None
-        found.append(largest if exposed else None)
+        large = (each for each in effects if exposed and each.share > SHARE)
+        found.append(max(large, key=lambda each: each.added_s, default=None))
     return found
 
 
-def _stalling(trial: Result, usual_s: float) -> Delay | None:
-    """The rare delays that cost a notable share of the throughput, which follows the mean latency and not the median.
+def _effects(trial: Result, delay: Delay, column: str, time: str, usual_s: float) -> Iterator[Disturbance]:
+    """What the delays of one cause can have added to a time, unless an idle machine has them too."""
+    length_s = delay.in_outage_s if time in _OUTAGES and delay.in_outage_s is not None else delay.of(column)
+    if length_s > LEAST_S[column]:
+        yield _disturbance(delay.cause, length_s, TIMES[column] * length_s, usual_s)
+    if (beyond := _BEYOND.get(time)) and not trial.spec.workload.closed:
+        # One stall delays a single timer or sync, but also all requests that an open loop sends meanwhile. Those of its
+        # first moments wait the longest, and they are the slowest 1% once these moments are 1% of the load.
+        added_s = delay.longest_s - beyond * trial.duration_s
+        if added_s > LEAST_S[LONGEST]:
+            yield _disturbance(delay.cause, delay.longest_s, added_s, usual_s)
+
+
+def _stalling(trial: Result, delay: Delay, usual_s: float) -> Iterator[Disturbance]:
+    """What rare delays cost the throughput, which follows the mean latency and not the median.
 
     A delay that one in a hundred meets adds a hundredth of its length to that mean.
     """
-    tail_s = max(LEAST_S[TAIL], 100 * SHARE * usual_s / TIMES[TAIL])
-    long = (each for each in delays(trial) if each.tail_s > tail_s or each.longest_s > SHARE * trial.duration_s)
-    return max(long, key=lambda each: each.of(LONGEST), default=None)
+    if delay.tail_s > LEAST_S[TAIL]:
+        yield _disturbance(delay.cause, delay.tail_s, TIMES[TAIL] * delay.tail_s / 100, usual_s)
+    if trial.duration_s:
+        yield _disturbance(delay.cause, delay.longest_s, usual_s * delay.longest_s / trial.duration_s, usual_s)
 
 
-def delay_s(delay: Delay, metric: Measure) -> float:
-    """The length of a delay that concerns this metric: its median, its 99th percentile or the longest."""
-    return delay.of(TAIL if metric.built_in == THROUGHPUT else _AT_RISK[metric.built_in][0])
+def _disturbance(cause: str, delay_s: float, added_s: float, usual_s: float) -> Disturbance:
+    return Disturbance(cause, delay_s, added_s, added_s / usual_s if usual_s else math.inf if added_s else 0.0)
 
 
-def _limit_s(column: str, usual_s: float) -> float:
-    return max(LEAST_S[column], SHARE * usual_s / TIMES[column]) if math.isfinite(usual_s) else math.inf
+def undisturbed_values(trials: Sequence[Result], metric: Measure) -> dict[int, float]:
+    """For the disturbed trials of one cell, by their seeds: the best value that they could have had undisturbed."""
+    values = {}
+    for trial, found in zip(trials, disturbances_of(trials, metric), strict=True):
+        if found is None or (reading := metric.read(trial)) is None:
+            continue
+        if metric.unit == "s":
+            values[trial.seed] = max(0.0, reading.value - found.added_s)
+        else:  # a throughput is inversely proportional to the time that a request takes
+            values[trial.seed] = reading.value / (1 - found.share) if found.share < 1 else math.inf
+    return values

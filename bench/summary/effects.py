@@ -68,6 +68,16 @@ class Effects:
         return any(has(outcome, each) for each in self.outcomes[outcome].values())
 
     @property
+    def excused(self) -> list[Measure]:
+        """The metrics whose differences an answer would state, if the machine's disturbances could not explain them."""
+        if self.trend is None:
+            unchanged = (each for each in self.variations if not each.changing)
+            return [each.measure for each in unchanged if any(effect.excused for effect in each.effects)]
+        stated = [self.measures.index(each.measure) for each in self.shown_changes(self.trend)]
+        earlier = self.measures[: max(stated, default=len(self.measures))]
+        return [each for each in self.trend.excused if each in earlier or each in self.asked][:MOST_CHANGES]
+
+    @property
     def about(self) -> list[Measure]:
         """The metrics of the focus that are neither a speed nor a count of messages."""
         return [each for each in self.focus if each.built_in not in (*SPEED, *MESSAGES)]

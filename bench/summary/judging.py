@@ -19,7 +19,7 @@ from ..stats.tallies import Tally
 from ..trial import Result
 from ..units import plural
 from .bounds import Limits
-from .disturbance import delay_s, disturbances_of
+from .disturbance import disturbances_of, undisturbed_values
 from .first_leaders import by_first_leader
 from .metrics import Measure, Reading, counts
 from .percentiles import Pool
@@ -101,6 +101,8 @@ def judge(
         return Finding(False)
     measured = in_worst_part(metric.name, measured) if metric.harm else measured
     found = None if tolerated or limits.at_most == 0 else _in_each_case(metric, limits, measured, observed)
+    if found is not None and found.outcome == Outcome.MISSED:
+        found = _unless_disturbed(found, metric, limits, measured, observed)
     found = found or _each_trial(metric, limits, measured, tolerated)
     if found.passes and (names := forbidden(metric.built_in, limits)) and not tolerated:
         risked = risked_harms(trials)
@@ -121,19 +123,39 @@ def forbidden(column: str, limits: Limits) -> tuple[str, ...]:
     return tuple(harms.WORDS) if column == ANY_HARM else (column,) * (column in harms.WORDS)
 
 
+def _unless_disturbed(
+    missed: Finding, metric: Measure, limits: Limits, trials: Sequence[Result], observed: Observed | None
+) -> Finding:
+    """A bound on all trials together is missed only if it also is without those that would have kept it undisturbed."""
+    hoped = undisturbed_values(trials, metric)
+    broke = {each.seed for each in trials if (found := metric.bounded(each)) and limits.broken(found.value)}
+    others = [each for each in trials if each.seed not in broke & hoped.keys() or limits.broken(hoped[each.seed])]
+    if len(others) == len(trials):
+        return missed
+    again = _in_each_case(metric, limits, others, observed) if others else None
+    if again is not None and again.outcome == Outcome.MISSED:
+        return missed
+    return _held_up(metric, trials, plural(len(trials) - len(others), "trial") if others else "every trial")
+
+
+def _held_up(metric: Measure, trials: Sequence[Result], which: str) -> Finding:
+    readings = [found for each in trials if (found := metric.bounded(each)) is not None]
+    cause = f"the machine held up {which} for long enough to break it"
+    return Finding(False, OpenBound(metric, Reading.over(readings), remedy=Remedy.more(2, trials), cause=cause))
+
+
 def _each_trial(metric: Measure, limits: Limits, trials: Sequence[Result], tolerated: float) -> Finding:
     """A trial that broke the bound by no more than the machine held it up is excused."""
     readings = [found for each in trials if (found := metric.bounded(each)) is not None]
     marks = disturbances_of(trials, metric)
-    delays = [0.0 if each is None or metric.unit != "s" else delay_s(each, metric) for each in marks]
+    delays = [0.0 if each is None or metric.unit != "s" else each.added_s for each in marks]
     kept = [
         reading
         for reading, breaks, delay in zip(readings, limits.breaches(readings), delays, strict=True)
         if not (breaks and delay and limits.at_most is not None and reading.value - delay <= limits.at_most)
     ]
     if not kept:
-        cause, more = "the machine held up every trial for long enough to break it", Remedy.more(2, trials)
-        return Finding(False, OpenBound(metric, Reading.over(readings), remedy=more, cause=cause))
+        return _held_up(metric, trials, "every trial")
     broken = Frequency(int(sum(limits.breaches(kept))), len(kept))
     q = tolerated if limits.at_most is None else 1 - tolerated
     passes, doubt = broken.share <= tolerated, open_bound(metric, limits, kept, trials, q)

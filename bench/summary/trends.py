@@ -76,11 +76,13 @@ class Trend:
         axis: its name; empty if the cells differ in several axes whose effects cannot be told apart.
         line: the cells along it.
         changes: in the order of the metrics' importance.
+        excused: the metrics that differ along it by no more than the machine disturbed the trials. They have no change.
     """
 
     axis: str
     line: tuple[Group, ...]
     changes: tuple[Change, ...]
+    excused: tuple[Measure, ...] = ()
 
     @property
     def shown(self) -> list[Change]:
@@ -102,10 +104,28 @@ def trend_of(line: Sequence[Group], measures: Sequence[Measure], proven: Proven)
     varying = [each for each in measures if not follows_the_load(each, line) and _varies(each, line)]
     # The most important metric gets half of that level.
     shares = [min(2, len(varying)), *[2 * (len(varying) - 1)] * (len(varying) - 1)]
-    changes = (
-        _change(each, line, EFFECTS.among(shares[at]), proven, ordered=ordered) for at, each in enumerate(varying)
-    )
-    return Trend(axis, tuple(line), tuple(filter(None, changes)))
+    changes, excused = [], []
+    for at, each in enumerate(varying):
+        cells = _without_excused(each, line)
+        change = _change(each, cells, EFFECTS.among(shares[at]), proven, ordered=ordered) if cells[1:] else None
+        if change is not None and not _is_excused(change):
+            changes.append(change)
+        elif change is not None or len(cells) < sum(group.estimate(each) is not None for group in line):
+            excused.append(each)
+    return Trend(axis, tuple(line), tuple(changes), tuple(excused))
+
+
+def _without_excused(measure: Measure, line: Sequence[Group]) -> list[Group]:
+    """The cells that measured a metric, but not those which only their disturbances may have put behind the best."""
+    samples = samples_of(measure, {group: found for group in line if (found := group.estimate(measure)) is not None})
+    best = min(samples.values(), key=lambda each: each.cost)
+    return [group for group, sample in samples.items() if not sample.is_excused_against(best)]
+
+
+def _is_excused(change: Change) -> bool:
+    known = {group: found for group in (change.before, change.after) if (found := group.estimate(change.measure))}
+    one, other = samples_of(change.measure, known).values()
+    return one.is_excused_against(other) or other.is_excused_against(one)
 
 
 def _varies(measure: Measure, line: Sequence[Group]) -> bool:
@@ -171,6 +191,7 @@ def samples_of(measure: Measure, known: Mapping[Group, Estimate]) -> dict[Group,
             seed: each._replace(worst=each.value) if math.isinf(each.worst) else each for seed, each in readings.items()
         }
         sample = replace(Sample.of(seen, measure.maximise), pooled=found.value if found.together else None)
+        sample = replace(sample, undisturbed=group.undisturbed(measure))
         samples[group] = sample.complement() if measure.is_availability else sample
     spread = shared_spread(each.most for each in samples.values())
     return {group: replace(each, spread=spread) for group, each in samples.items()}

@@ -18,6 +18,7 @@ from ..stats.decision import ANSWER
 from ..stats.sample import Sample
 from ..summary import Estimate, Group, Measure, summarize
 from ..summary.cells import leading
+from ..summary.choice import sample_of
 from ..summary.metrics import columns_named, short_names
 from ..units import listed
 
@@ -45,6 +46,7 @@ class Value:
     point: dict[str, Any]
     measure: Measure = field(repr=False)
     estimate: Estimate = field(repr=False)
+    sample: Sample = field(repr=False)
 
     def __str__(self) -> str:
         return estimate_text(self.measure, self.estimate)
@@ -57,8 +59,8 @@ class Value:
         return show(axis, self.point[axis])
 
     def beats(self, other: Value) -> bool:
-        """Return whether the trials show that this cell is better than the other."""
-        return self.measure.beats(self.estimate, other.estimate)
+        """Return whether the trials show that this cell is better, by more than a disturbance explains."""
+        return self.measure.beats(self.estimate, other.estimate) and not other.sample.is_excused_against(self.sample)
 
 
 class Findings:
@@ -88,7 +90,11 @@ class Findings:
         trials = [trial for group in self._summary.groups for trial in group.trials]
         measure = self._summary.goal.measure(columns_named([metric], trials)[0], trials)
         estimates = ((group, group.estimate(measure)) for group in groups)
-        found = [Value(each.value, dict(group.cell), measure, each) for group, each in estimates if each is not None]
+        found = [
+            Value(each.value, dict(group.cell), measure, each, sample_of(group, measure))
+            for group, each in estimates
+            if each is not None
+        ]
         if not found:
             known = [*short_names(), *(name for trial in trials for name in (*trial.figures, *trial.unmeasured))]
             is_known = measure.name in known or is_column(measure.name) or "." in metric

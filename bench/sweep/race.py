@@ -94,6 +94,10 @@ def is_worth_racing(decision: Decision) -> bool:
     return decision.form == UNDECIDED and not decision.futile and not all(short)
 
 
+def _only_disturbed(decision: Decision) -> bool:
+    return bool(decision.excused) and decision.excused.keys() == decision.doubts.keys()
+
+
 def _cells_of(settings: Iterable[Group]) -> list[Group]:
     return [cell for setting in settings for cell in setting.parts]
 
@@ -117,7 +121,8 @@ class Judge:
         # A search for capacity has no single trial that could be repeated.
         if result.description.searches is None and (again := self._gaps(decisions) or self._repeats(decisions, result)):
             return again
-        undecided = [each for each in decisions if is_worth_racing(each)]
+        # Trials that are still disturbed after all their repeats show that further ones would be disturbed too.
+        undecided = [each for each in decisions if is_worth_racing(each) and not _only_disturbed(each)]
         remaining = [group for each in undecided for group in each.remaining]
         if remaining:
             self._say(remaining_text([group.name for group in remaining], sum(len(each.groups) for each in decisions)))

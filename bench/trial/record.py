@@ -101,6 +101,8 @@ class RunRecord:
         early_end: ns at which the load ended, if it was allowed to end before its duration and did; otherwise 0.
         rested: whether the run went on without load for a while, so that what was under way could arrive.
         lives: (ns, server, whether it booted or died); empty in records that others made without it.
+        late_timers: by the nodes of each actor, the ns at which its latest timers were due and fired; None without
+            actors.
         quiet: (ns, granted) of the times by which every server had to know who is up; ``granted``: whether that was all
             the time that the family promises to need, see :class:`protocols.family.Opinions`.
         positions: (ns, server, the entries of its log that it has applied) at each boot and change, in order of time;
@@ -153,6 +155,7 @@ class RunRecord:
     trace: list[TraceEvent] | None = None
     costs: dict[str, NodeCost] = field(default_factory=dict)
     bias: Bias | None = None
+    late_timers: dict[tuple[str, ...], list[tuple[int, int]]] | None = None
     floor: Floor | None = None
     bound_by_generator: str = ""
     clock: ClockReport | None = None

@@ -20,6 +20,7 @@ from ..sentences.capacity import limit_text
 from ..sentences.cell_names import nodes_down
 from ..sentences.numbers import estimate_text, value_text
 from ..tables import model
+from .disturbance import deciding
 from .table import (
     HANDFUL,
     WORST_TRIAL,
@@ -86,7 +87,21 @@ class _Field:
 
 def brief_table(summary: Summary, chosen: Collection[Group] = (), width: int = WIDTH) -> Table:
     """The table of a summary, in which the ``chosen`` cells are marked."""
-    groups, fields = summary.groups, _of_the_script(_fields(summary), summary)
+    return _with_its_metrics(summary, chosen, width, watched_metrics(summary))[0]
+
+
+def watched_metrics(summary: Summary) -> list[Measure]:
+    """The metrics in which a disturbance counts on the first screen: those that it shows, and those that decide."""
+    if all(group.runtime != "ray" for group in summary.groups):
+        return []
+    return [*dict.fromkeys([*_with_its_metrics(summary, (), WIDTH, ())[1], *deciding(summary)])]
+
+
+def _with_its_metrics(
+    summary: Summary, chosen: Collection[Group], width: int, watched: Sequence[Measure]
+) -> tuple[Table, list[Measure]]:
+    """The table, whose verdicts count the trials disturbed in a ``watched`` metric, and the metrics that it states."""
+    groups, fields = summary.groups, _of_the_script(_fields(summary, watched), summary)
     asked = {*(each.name for each in (*summary.asked, *summary.predicted)), *summary.goal.columns.values(), CAPACITY}
     needed = [each for each in fields if (each.metric.name in asked if each.metric else not each.equal or each.alarms)]
     others = _by_interest([each for each in fields if each.metric and each not in needed], summary)
@@ -156,8 +171,10 @@ def brief_table(summary: Summary, chosen: Collection[Group] = (), width: int = W
         table.note,
     ]
     # A terminal has the legends only of the marks, and says what the brackets mean beside the conditions.
-    short = [_in_every_row(_essential(stated, needed, about), about), short_legend_of(groups, cells), table.note]
-    return replace(table, note=" ".join(filter(None, said)), legend=" ".join(filter(None, short)))
+    essential = _essential(stated, needed, about)
+    short = [_in_every_row(essential, about), short_legend_of(groups, cells), table.note]
+    table = replace(table, note=" ".join(filter(None, said)), legend=" ".join(filter(None, short)))
+    return table, [each.metric for each in fields if each.metric and each in (*needed, *essential)]
 
 
 def _repeats_the_load(metric: Measure, groups: Sequence[Group]) -> bool:
@@ -201,7 +218,7 @@ def _bare(cell: Cell) -> Cell:
     return replace(cell, below=f"{WORST_TRIAL})" * cell.below.startswith(WORST_TRIAL))
 
 
-def _fields(summary: Summary) -> list[_Field]:
+def _fields(summary: Summary, watched: Sequence[Measure]) -> list[_Field]:
     """In the order of their columns."""
     groups, measures = summary.groups, summary.measures
     wanted = [each for name in summary.goal.columns.values() for each in measures if each.name == name]
@@ -226,7 +243,7 @@ def _fields(summary: Summary) -> list[_Field]:
         # That harm could hide in only some of the cells is not worth a column.
         found += [each for each in [field("harm", harmless_cell)] if each.equal or len(groups) == 1]
     if model.judged(trials) or any(each.error for each in trials):
-        found.append(field(VERDICT, lambda group: verdict_cell(group, measures)))
+        found.append(field(VERDICT, lambda group: verdict_cell(group, watched)))
     return found
 
 

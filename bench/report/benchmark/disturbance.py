@@ -6,7 +6,7 @@ from ...assessment import bias
 from ...results.result import SweepResult
 from ...summary import Group, Measure, Summary
 from ...summary.cells import groups_of
-from ...summary.disturbance import delay_s, disturbances_of
+from ...summary.disturbance import disturbances_of
 from ...summary.sweeps import measures_of
 from ...trial import Result
 from ...trial.burst import of_throughput
@@ -35,7 +35,7 @@ LIMITS = ("generator_cpu", "harness_cpu", "harness_bound", "cpu", "unreserved", 
 
 
 def disturbances(trial: Result) -> list[str]:
-    """The keys of :data:`CAUSES` that apply to a trial, whatever their size. Lists of trials flag these."""
+    """The keys of :data:`CAUSES` that apply to a trial, whatever their size."""
     found = [doubt.subject for doubt in bias.doubts(trial) if doubt.subject in CAUSES]
     # The latest 1% of the requests cannot move the median, so here they are compared with the p99.
     harmless = min(bias.TIMER_S, bias.LATE_SHARE * (trial.latency_s.p99 or float("inf")))
@@ -50,26 +50,45 @@ def _limits(trial: Result) -> list[str]:
     return [CAUSES[subject] for subject in found if subject in LIMITS]
 
 
-def count_disturbed(group: Group, measures: Sequence[Measure]) -> int:
-    """The trials of a cell in which the machine could have changed one of these metrics."""
-    marks = [disturbances_of(group.trials, metric) for metric in measures]
-    return sum(any(found) or bool(_limits(trial)) for trial, *found in zip(group.trials, *marks, strict=True))
+def disturbed_trials(group: Group, measures: Sequence[Measure]) -> list[Result]:
+    """The trials of a row in which the machine could have changed one of these metrics. All marks count these."""
+    return [
+        trial
+        for cell in group.parts
+        for trial, *found in zip(cell.trials, *(disturbances_of(cell.trials, each) for each in measures), strict=True)
+        if any(found) or _limits(trial)
+    ]
+
+
+def count_disturbed(result: SweepResult, measures: Sequence[Measure] = ()) -> int:
+    """The number of trials that the :func:`cautions` on the same metrics are about."""
+    groups = _live_groups(result)
+    return sum(len(disturbed_trials(group, measures or measures_of(groups))) for group in groups)
+
+
+def further_metrics(groups: Sequence[Group], columns: Sequence[Measure], named: Sequence[Measure]) -> str:
+    """A sentence for a table with more ``columns`` than the cautions have ``named``, if any of those was disturbed."""
+    cells, names = [cell for group in groups for cell in group.parts], {each.name for each in named}
+    others = (each for each in columns if each.name not in names)
+    titles = [each.title for each in others if any(any(disturbances_of(cell.trials, each)) for cell in cells)]
+    return f"The machine may have changed the {listed(titles)} of disturbed trials." if titles else ""
+
+
+def _live_groups(result: SweepResult) -> list[Group]:
+    return [group for group in groups_of(result) if group.runtime == "ray"]
 
 
 def deciding(summary: Summary) -> list[Measure]:
     """The metrics on which the answer rests: those of its effects and of its choice."""
     bounded = {summary.goal.columns[each.key] for each in summary.goal.bounds}
     ranked = (metric for each in summary.decisions for metric in each.deciding)
-    return [
-        *dict.fromkeys(
-            [*summary.effects.metrics, *ranked, *(each for each in summary.measures if each.name in bounded)]
-        )
-    ]
+    limited = (each for each in summary.measures if each.name in bounded)
+    return [*dict.fromkeys([*summary.effects.metrics, *summary.effects.excused, *ranked, *limited])]
 
 
 def cautions(result: SweepResult, measures: Sequence[Measure] = ()) -> list[str]:
     """Which metrics the machine may have changed, in how many trials, and by what."""
-    groups = [group for group in groups_of(result) if group.runtime == "ray"]
+    groups = _live_groups(result)
     trials = [each for group in groups for each in group.trials]
     said = [*_held_up(groups, measures or measures_of(groups)), *_limited(trials), *_limited_bursts(trials)]
     if said:
@@ -89,7 +108,7 @@ def _held_up(groups: Sequence[Group], measures: Sequence[Measure]) -> list[str]:
         return []
     which = _which(len({trial for trial, _, _ in found}), sum(len(group.trials) for group in groups))
     causes = listed([*dict.fromkeys(delay.cause for _, _, delay in found)])
-    longest = model.seconds_text(max(delay_s(delay, metric) for _, metric, delay in found))
+    longest = model.seconds_text(max(delay.delay_s for _, _, delay in found))
     titles = [*dict.fromkeys(metric.title for _, metric, _ in found)]
     metrics = f"{'this metric' if len(titles) == 1 else 'these metrics'}: {listed(titles)}"
     return [f"{which} disturbed by {causes}, for up to {longest}. That may have changed {metrics}."]

@@ -25,7 +25,7 @@ from ..sentences.basis import ESTIMATES
 from ..sentences.capacity import NOTE, limit_text
 from ..sentences.numbers import UNANSWERED, estimate_text, interval_text, value_text, worst_trial
 from ..tables import model
-from .disturbance import count_disturbed
+from .disturbance import disturbed_trials
 
 WORST_TRIAL = "(worst trial"
 """How the note beneath a value begins if a goal judges a cell by its worst trial."""
@@ -194,7 +194,7 @@ def verdict_cell(group: Group, measures: Sequence[Measure]) -> Cell:
     counts = Counter(map(_outcome, trials))
     order = ("invalid", "failed", "overloaded", "void", "unknown", "safety not checked", "valid", "computed")
     worst = min(counts, key=order.index)
-    disturbed = count_disturbed(group, measures)
+    disturbed = len(disturbed_trials(group, measures))
     doubtful = worst != "valid" or disturbed or any(each.harmful or each.unavailable_censored for each in trials)
     look = "invalid" if worst in order[:2] else "warn" if doubtful else "valid"
     return Cell(f"{worst} {counts[worst]}/{len(trials)}", look=look, below=f"({disturbed} disturbed)" * bool(disturbed))

@@ -16,14 +16,14 @@ from ...results.result import Conclusion, SweepResult
 from ...results.table import GAP, Table
 from ...results.terminal import terminal_width, wrapped_text
 from ...stats.contest import DECIDED, UNDECIDED, Form
-from ...summary import Group, Measure, summarize
-from ...summary.parts import makes_a_choice
+from ...summary import Group, Measure, Summary, summarize
+from ...summary.parts import makes_a_choice, parts_of
 from ...summary.sweeps import measures_of
 from ...support.literal import one_line
 from ...units import plural
 from ..benchmark import conditions, disturbance
 from ..benchmark.axes import effects_table
-from ..benchmark.brief import WIDTH, brief_table, service_cell
+from ..benchmark.brief import WIDTH, brief_table, service_cell, watched_metrics
 from ..benchmark.goal import goal_table, judged_bounds
 from ..benchmark.table import scores_of
 from ..sentences import advice, capacity, single_trial
@@ -56,6 +56,7 @@ class Opening:
         cautions: sentences on disturbed, overloaded, void and failed trials.
         all_scores: makes the table of the summary with all its rows.
         whole_note: the note of ``whole``.
+        disturbed: the number of disturbed trials that the cautions are about.
         command: for an undecided answer, the command line that decides it.
         doubts: the cautions that could change the answer, to which a terminal keeps; None if any of them could.
         mark: what ``table`` calls its marked row.
@@ -81,6 +82,7 @@ class Opening:
     cautions: tuple[str, ...] = ()
     all_scores: Callable[[], Table] | None = field(default=None, compare=False, repr=False)
     whole_note: str = ""
+    disturbed: int = 0
     command: str = ""
     doubts: tuple[str, ...] | None = None
     mark: str = Table.mark
@@ -231,6 +233,18 @@ def _unmarked(table: Comparison) -> Comparison:
     return msgspec.structs.replace(table, rows=rows)
 
 
+def _watched(result: SweepResult, summary: Summary, *, only_parts: bool, scripted: bool) -> list[Measure]:
+    """The metrics of all short tables, in which a disturbance counts. A script's own answer may rest on any metric."""
+    tables = [*[summary] * (not only_parts), *(summarize(own) for _, own in parts_of(result))]
+    watched = [each for table in tables for each in watched_metrics(table)]
+    return [*dict.fromkeys([*watched, *summary.measures * (scripted and not only_parts)])]
+
+
+def noted(table: Table, sentence: str) -> Table:
+    """The table with a further sentence below it, on a page and in a terminal."""
+    return replace(table, note=f"{table.note} {sentence}".strip(), legend=f"{table.legend} {sentence}".strip())
+
+
 def opening(result: SweepResult, answer: str, table: Comparison | None, ruling: Ruling | None = None) -> Opening:
     """The opening of a sweep or a single trial. Where a script gives no answer or no table, the summary does.
 
@@ -246,7 +260,7 @@ def opening(result: SweepResult, answer: str, table: Comparison | None, ruling: 
         violations, doubts = [*violations, *doubts], []
     note, scores, parts, only_parts = "", None, None, False
     measures: Sequence[Measure] = ()
-    deciding: Sequence[Measure] = ()
+    further = ""
     raced: list[str] = []
     goal = effects = choice = None
     reason, brief, mark = advice.first_violation(result), None, MARKS[DECIDED]
@@ -273,8 +287,8 @@ def opening(result: SweepResult, answer: str, table: Comparison | None, ruling: 
         summary = summary.answering
         choice = ruling if summary.choice_first else None
         winners = _leaders(choice, summary.groups) if choice else []
-        measures = summary.measures
-        deciding = disturbance.deciding(summary) if ruling else ()
+        measures = _watched(result, summary, only_parts=only_parts, scripted=ruling is None)
+        further = disturbance.further_metrics(summary.groups, summary.columns, measures)
         service = service_cell if summary.effects.service else None
         scores = partial(scores_of, summary.groups, summary.columns, winners, service=service, best=summary.best)
         scores = scores if groups else None
@@ -302,10 +316,11 @@ def opening(result: SweepResult, answer: str, table: Comparison | None, ruling: 
         brief=(lambda width: marked(brief(width))) if brief else None,
         parts=parts,
         only_parts=only_parts,
-        scores=marked(scores()) if scores else None,
-        all_scores=(lambda: marked(scores(whole=True))) if scores else None,
+        scores=marked(noted(scores(), further)) if scores else None,
+        all_scores=(lambda: marked(noted(scores(whole=True), further))) if scores else None,
+        disturbed=disturbance.count_disturbed(result, measures),
         facts=(*method, *conditions.facts(result, groups), *raced),
-        doubts=(*doubts, *conditions.doubts(result, groups, deciding or measures)),
+        doubts=(*doubts, *conditions.doubts(result, groups, measures)),
         cautions=(*doubts, *conditions.cautions(result, groups, measures)),
     )
     return replace(found, rest=()) if found.rest == (single_trial.CLEAN,) else found  # the headline has said that

@@ -13,14 +13,14 @@ from ...results.table import Table
 from ...stats.contest import EQUAL, UNDECIDED
 from ...summary.study_settings import finalists_of, variations_in
 from ...units import plural
-from ..benchmark import conditions
+from ..benchmark import conditions, disturbance
 from ..benchmark.axes import effects_table
 from ..benchmark.finalists import Finalists, comparison
 from ..benchmark.goal import goal_table
 from ..sentences.basis import basis
 from ..sentences.study_words import mark_of, setting_text
 from ..tables import search
-from .first_screen import Opening
+from .first_screen import Opening, noted
 
 SPARED = "Invariants were checked for the finalists, and on the first seed of each candidate."
 
@@ -49,11 +49,12 @@ def study_opening(result: SweepResult) -> Opening:
         table=None,
         whole=None,
         note="",
-        scores=table.full(),
+        scores=noted(table.full(), disturbance.further_metrics(table.groups, table.measures, table.deciding)),
+        disturbed=disturbance.count_disturbed(fresh, table.deciding),
         brief=table.brief,
         facts=(*_settings(study), ran, *spared, *conditions.facts(fresh, cells)),
         brief_facts=(" ".join([*conditions.brief_facts(fresh, cells), *spared]), *top.warnings),
-        cautions=tuple(conditions.cautions(fresh, cells)),
+        cautions=tuple(conditions.cautions(fresh, cells, table.deciding)),
         doubts=tuple(conditions.doubts(fresh, cells, table.deciding)),
     )
 

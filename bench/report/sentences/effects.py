@@ -50,10 +50,17 @@ def effects_text(summary: Summary, stated: Stated, room: int) -> list[str]:
     if effects.trend:
         said += _along(effects.trend, summary, stated, follows=bool(said))[: max(room - len(said), not said)]
     said += _several(effects)
+    last += _excused(effects)
     if everywhere := [name for name in everywhere if not stated.names(name) and not _negligible(name, effects)]:
         last.append(f"Every cell had {listed([outcome_noun(name) for name in everywhere])}.")
     rare = [name for name in effects.outcomes if name not in usual][: len(said) + len(last) < room]
     return [*said, *last, *(_outcome(name, summary, stated) for name in rare)]
+
+
+def _excused(effects: Effects) -> list[str]:
+    """Why the answer states no effect on a metric whose values differ in the table."""
+    names = [noun_of(each) for each in effects.excused]
+    return [f"The machine disturbed the trials enough to explain the differences in the {listed(names)}."] * bool(names)
 
 
 def _negligible(outcome: str, effects: Effects) -> bool:
@@ -285,7 +292,7 @@ def _unchanged(trend: Trend, summary: Summary, changes: Sequence[Change]) -> lis
     said = []
     for metric in dict.fromkeys([*summary.asked, *(() if changes else (*focus, *ranked))]):
         estimates = [group.estimate(metric) for group in trend.line]
-        if metric in changed or metric not in summary.effects.measures or follows_the_load(metric, trend.line):
+        if metric in (*changed, *trend.excused) or metric not in order or follows_the_load(metric, trend.line):
             continue
         if kind_of(metric) == OUTAGE and all(each and (each.at_most or not each.value) for each in estimates):
             faults = any(had_fault(trial) for group in trend.line for trial in group.counted)

@@ -19,7 +19,7 @@ from ...results.store import Row
 from ...summary import Group, Measure, summarize
 from ...summary.metrics import Estimate, counts, measure
 from ...trial import Result
-from ..benchmark.disturbance import disturbances
+from ..benchmark.disturbance import disturbed_trials
 from ..sentences.numbers import estimate_text
 from ..tables import flagged
 from ..tables.model import cell_anchor, world
@@ -131,14 +131,17 @@ class CellTrials:
         # A live trial that ran in two of the joined sweeps has the same key in both.
         return f"trial-{row.key[:KEY]}" + f"-{row.sitting}" * bool(self.result.sources)
 
+    @cached_property
+    def _disturbed(self) -> set[int]:
+        return set(map(id, disturbed_trials(self.group, self.measures)))
+
     def _flags(self, trial: Result) -> tuple[str, ...]:
         slow = any(self.times_worse(each, trial) >= SLOW for each in self.speeds)
-        disturbed = bool(disturbances(trial))
         return (
             *flagged.reasons(trial),
             *["overloaded"] * overloaded(trial),
             *["slow"] * slow,
-            *["disturbed"] * disturbed,
+            *["disturbed"] * (id(trial) in self._disturbed),
         )
 
 

@@ -272,6 +272,7 @@ class HostReport(msgspec.Struct, frozen=True):
 
     Attributes:
         timer_lateness: a sample; ``timer_latest`` the worst.
+        late_timers: when each of the latest timers was due and when it fired, on CLOCK_MONOTONIC.
         gc_pause, gc_total: the longest garbage collection since the load began, and all of them.
         generates: whether it has the clients and their load.
         machine: measurements of its machine during the load.
@@ -289,6 +290,7 @@ class HostReport(msgspec.Struct, frozen=True):
     refused: int
     stale: int
     timer_latest: int = 0
+    late_timers: tuple[tuple[int, int], ...] = ()
     gc_total: int = 0
     generates: bool = False
     machine: MachineReport | None = None

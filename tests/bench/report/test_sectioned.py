@@ -24,7 +24,8 @@ SHORT = {"rate": 50, "duration": 1.5, "fault": "pause leader at 300ms for 200ms"
 WANT = "no needless elections, then p99"
 LOOSE_ENDS = """(() => {
   const ids = [...document.querySelectorAll("[id]")].map((each) => each.id), loose = [];
-  for (const element of document.querySelectorAll(".run > :not(.run-title) *")) {
+  // The tools of a single trial's metrics are only a download, and name no table.
+  for (const element of document.querySelectorAll(".run > :not(.run-title) :not([data-for$=-keys])")) {
     for (const { name, value } of element.attributes) {
       const reference = name == "data-for" ? /(.+)/ : name.endsWith("href") ? /^#(.*)/ : /url\\(#(.+?)\\)/;
       const [, id] = value.match(reference) ?? [];

@@ -115,12 +115,21 @@ def record_of(reports: Reports, supervisor: Supervisor, family: Family, start: i
         link_delays=link_delays(report.delays for report in hosts.values()),
         costs=node_costs(servers, acknowledged(history, load_end), load_end),
         bias=msgspec.structs.replace(bias_of(load, hosts, load_end), generator_cpus=generator_cpus),
+        late_timers=_late_timers(supervisor, hosts.values()),
         clock=clock_report(list(supervisor.placements.values()), supervisor.clocks, supervisor.recorders, load_end),
         bound_by_generator=next(filter(None, map(bound_by_generator, loads.values())), ""),
         workers=supervisor.workers(),
     )
     record.figures |= spans.figures(spans_of(record))
     return record
+
+
+def _late_timers(supervisor: Supervisor, hosts: Iterable[HostReport]) -> dict[tuple[str, ...], list[tuple[int, int]]]:
+    found = {}
+    for report in (each for each in hosts if each.nodes):
+        times = _to_load_time(supervisor, report.nodes[0].name, [at for each in report.late_timers for at in each])
+        found[tuple(node.name for node in report.nodes)] = list(zip(times[::2], times[1::2], strict=True))
+    return found
 
 
 def _summed(parts: Iterable[Mapping[str, int]]) -> dict[str, int]:

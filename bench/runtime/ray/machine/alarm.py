@@ -6,7 +6,7 @@ import os
 import struct
 from array import array
 from collections.abc import Callable
-from heapq import heappop, heappush
+from heapq import heappop, heappush, heappushpop
 from itertools import count
 from typing import Any, Protocol
 
@@ -20,6 +20,9 @@ _SLOT = 24
 _FAR = 3 << _SLOT
 """ns ahead from which a timer goes into the wheel."""
 _MOST_SAMPLES = 200_000
+_NOTABLE = 5_000_000
+"""ns of lateness from which an alarm remembers when it occurred. An idle machine stays below that."""
+_MOST_NOTABLE = 256
 _MOST_LEAD = 100_000
 """ns by which the timer may be set early, for the kernel to wake the process in time."""
 _SPIN = 20_000
@@ -53,6 +56,7 @@ class Alarm:
 
     Attributes:
         lateness: ns between the time asked for and the call, one value per wake-up.
+        latest: a heap of the latest wake-ups, each as its lateness and the time asked for.
     """
 
     def __init__(self, loop: asyncio.AbstractEventLoop) -> None:
@@ -67,6 +71,7 @@ class Alarm:
         self._lead = 0
         self._set_for = 0  # when the kernel will wake us, if that was far ahead when it was set; else 0
         self.lateness: array[int] = array("q")
+        self.latest: list[tuple[int, int]] = []
         loop.add_reader(self._fd, self._ring)
 
     def at(self, when: int, call: Callable[..., None], *args: Any) -> None:
@@ -101,6 +106,7 @@ class Alarm:
         self._heap.clear()
         self._wheel.clear()
         self.lateness = array("q")
+        self.latest = []
 
     def close(self) -> None:
         """Release the timer."""
@@ -130,8 +136,11 @@ class Alarm:
         if heap and heap[0][0] - now <= _SPIN:
             while now < heap[0][0]:
                 now = monotonic_ns()
-        if heap and heap[0][0] <= now and len(self.lateness) < _MOST_SAMPLES:
-            self.lateness.append(now - heap[0][0])
+        if heap and (late := now - heap[0][0]) >= 0:
+            if len(self.lateness) < _MOST_SAMPLES:
+                self.lateness.append(late)
+            if late > _NOTABLE:
+                (heappush if len(self.latest) < _MOST_NOTABLE else heappushpop)(self.latest, (late, heap[0][0]))
         self._armed = 0  # calls that set alarms need not touch the timer: it is set once, below
         try:
             while heap and heap[0][0] <= now:

@@ -435,6 +435,7 @@ class Host:
                 nodes=nodes,
                 timer_lateness=tuple(lateness[::step]),
                 timer_latest=max(lateness, default=0),
+                late_timers=tuple((due, due + late) for late, due in self._alarm.latest),
                 gc_pause=self._gc_pause,
                 gc_total=self._gc_total,
                 refused=stage.wires.refused,
