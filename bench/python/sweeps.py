@@ -20,6 +20,7 @@ def run_sweep(
     *,
     seeds: int | None = None,
     live: int | None = None,
+    finalists: int | None = None,
     jobs: int | None = None,
     out: str | Path | None = None,
     address: str | None = None,
@@ -41,6 +42,7 @@ def run_sweep(
             protocol, its file or a real system, which runs on actors. A list always names protocols, to compare.
         grid: axis -> values, instead of the sweep's own. ``fault`` and each placeholder in a fault are axes too.
         seeds, live: simulated and live trials per cell; None: as the sweep says.
+        finalists: simulate all cells, and give live trials only to so many of the best, as ``--finalists``.
         jobs: trials at once; None: as many as there are CPUs for.
         out: folder of the run, or a URI that ``pyarrow.fs`` accepts; one that holds trials is resumed.
         address: address of a running Ray cluster.
@@ -72,6 +74,7 @@ def run_sweep(
 
     how: dict[str, Any] = {"seeds": seeds, "live": live, "jobs": jobs, "out": out, "address": address, "wait": wait}
     how |= {"precision": precision, "runtime": runtime, "want": want, "evidence_mb": evidence_mb, "floor": floor}
+    how |= {"finalists": finalists}
     running = Options.read({**how, "decide": decide, "budget": budget, "plain": True})
     for name in options:
         if name not in of_cells() and name in (*Options.keywords(), *Sweep.__dataclass_fields__):

@@ -24,10 +24,15 @@ def are_alike(one: SweepResult, other: SweepResult) -> bool:
     They must also form one grid. They do if they vary the same axes, or if one only adds axes for a protocol of the
     other. Otherwise most cells of the joined grid would be empty.
     """
-    if any(each.study is not None or not each.rows for each in (one, other)) or _purpose(one) != _purpose(other):
+    if _stands_alone(one) or _stands_alone(other) or _purpose(one) != _purpose(other):
         return False
     fewer, more = sorted(map(_varied, (one, other)), key=len)
     return fewer == more or (fewer < more and not _protocols(one).isdisjoint(_protocols(other)))
+
+
+def _stands_alone(result: SweepResult) -> bool:
+    """A study, or a sweep with finalists, chose its trials by their results."""
+    return result.study is not None or bool(result.description.most_finalists) or not result.rows
 
 
 def _purpose(result: SweepResult) -> tuple[object, ...]:

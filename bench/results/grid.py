@@ -20,6 +20,7 @@ from ..metrics.declaration import SECONDS, title_of, unit_of
 from ..runtime.calibration import Calibration
 from ..support import limits
 from ..trial import Trial
+from ..trial.derived import Derived
 from ..trial.params import largest
 from ..trial.presets import axis_preset
 from ..units import (
@@ -59,6 +60,7 @@ class Cell:
         seeded: the trial of a seed, where it is more than the template with that seed.
         lives: whether it has live trials if any are asked for.
         waits: whether its live trials mostly wait, so that several can share a machine.
+        least_live: the shortest ns of load in its live trials, if their duration is derived and nothing is scheduled.
     """
 
     index: int
@@ -68,6 +70,7 @@ class Cell:
     seeded: Callable[[int], Trial] | None = None
     lives: bool = True
     waits: bool = False
+    least_live: int = 0
 
     def of(self, seeds: int) -> int:
         """How many simulated trials this cell gets if so many are asked for."""
@@ -81,6 +84,8 @@ class Cell:
     def trial(self, runtime: str, seed: int) -> Trial:
         """The trial of this cell in one world with one seed."""
         made = self.template if self.seeded is None else self.seeded(seed)
+        if runtime == "ray" and made.duration < self.least_live and made.may_be_longer:
+            made = made.with_derived(Derived(duration=self.least_live))
         return msgspec.structs.replace(made, runtime=runtime, seed=seed)
 
 

@@ -126,6 +126,8 @@ class Description(msgspec.Struct, frozen=True, kw_only=True):
         conditions: the axes that vary the faults. They are conditions, whatever else follows from them.
         searches: of a sweep with ``rate=max``, those that have ended; None for any other sweep.
         decide: the latest sitting raced the settings.
+        most_finalists: the number of ``--finalists``; 0 without that option.
+        finalists: the cells that were chosen for live trials, the best first; None until they are.
         resume: the command line that adds trials to it, without ``--out``; empty if there is none.
         ended_early: trials are missing because the cluster failed.
         variants: the values of the axis ``protocol`` that are labels of ``--variant``.
@@ -167,6 +169,8 @@ class Description(msgspec.Struct, frozen=True, kw_only=True):
     searches: tuple[Search, ...] | None = None
     ended_early: bool = False
     decide: bool = False
+    most_finalists: int = 0
+    finalists: tuple[Point, ...] | None = None
     resume: str = ""
     variants: tuple[str, ...] = ()
     choose: tuple[str, ...] = ()
@@ -278,6 +282,8 @@ class RunFolder:
         if found.searches:
             searches = tuple(msgspec.structs.replace(each, point=_frozen(each.point)) for each in found.searches)
             found = msgspec.structs.replace(found, searches=searches)
+        if found.finalists:
+            found = msgspec.structs.replace(found, finalists=tuple(map(_frozen, found.finalists)))
         skipped = tuple(Skipped(_frozen(each.point), each.reason) for each in found.skipped)
         return msgspec.structs.replace(found, points=tuple(map(_frozen, found.points)), skipped=skipped)
 

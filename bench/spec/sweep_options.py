@@ -5,6 +5,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Literal
 
+from ..errors import UsageError
 from ..support import limits
 from ..support.options import EXPLAIN_HELP, FULL_TABLE_HELP
 from .declaration import Shorthand, option
@@ -71,6 +72,12 @@ class Options(Running):
         "the last cells.",
         default="the script's; 3", shorthand=Shorthand("--no-live", 0, "Simulation only."), resumes=True,
     )
+    finalists: int | None = option(
+        SIZE, Whole(),
+        "Simulate all cells, and give live trials only to this many settings: the best by the goal, under each "
+        "condition. Add it to the command of a simulated sweep, with its --out, to reuse its trials.",
+        default="none", resumes=True,
+    )
     precision: float | None = option(
         SIZE, Share(),
         "Add seeds until intervals are within +- this share. Each cell is analysed after every 20 seeds, up to 200, "
@@ -102,11 +109,27 @@ class Options(Running):
     )
     # fmt: on
 
+    def check_finalists(self) -> None:
+        """Raise :class:`UsageError` if the number of finalists is out of range, or another option contradicts it."""
+        if self.finalists is None:
+            return
+        if self.finalists < 1:
+            raise UsageError(f"finalists {self.finalists} is out of range: at least 1; for none, give --runtime sim")
+        if self.publish is not None:
+            raise UsageError("--publish needs the same cells in every run, but finalists depend on the trials")
+        given = {"--runtime ray": self.runtime == "ray", "--seeds 0": self.seeds == 0, "--no-live": self.live == 0}
+        for flag in filter(given.get, given):
+            raise UsageError(f"--finalists simulates all cells and runs the best ones live: leave out {flag}")
+
     def over(self, earlier: Options) -> Options:
         """See :meth:`.declaration.Layer.over`. What would contradict this layer's runtime or seeds gives way."""
         contradicted = {
-            "live": self.runtime == "sim" or (self.runtime == "ray" and self.seeds is not None),
-            "runtime": self.live is not None and bool(self.live) != (earlier.runtime == "ray"),
+            "live": (self.runtime == "sim" and not self.finalists)
+            or (self.runtime == "ray" and self.seeds is not None)
+            or bool(self.finalists and earlier.live == 0),
+            "runtime": bool(self.finalists)
+            or (self.live is not None and bool(self.live) != (earlier.runtime == "ray")),
+            "finalists": self.runtime is not None or self.live == 0,
             "seeds": self.precision is not None,
             "precision": self.seeds is not None or self.runtime == "ray",
             "service": self.runtime == "ray",

@@ -18,7 +18,7 @@ def parts_of(result: SweepResult) -> list[tuple[StoredPart, SweepResult]]:
     """
     result = result.judged
     described = result.description
-    asks_for_choice = bool(described.choose or described.want or described.decide)
+    asks_for_choice = bool(described.choose or described.want or described.decide or described.most_finalists)
     found = []
     for part in described.parts or _values_of_the_axis(result):
         own = _only(result, part)
@@ -59,5 +59,7 @@ def _only(result: SweepResult, part: StoredPart) -> SweepResult:
         want="",
         choose=(),
         decide=False,
+        most_finalists=0,
+        finalists=None,
     )
     return replace(result, description=description, rows=rows)

@@ -9,6 +9,7 @@ tables and plots. A running sweep also calls it, to find the cells that need mor
 - The *goal* (``--want``) has *bounds* that a setting must meet, and objectives by which settings are ranked.
 - A *decision* compares the settings under one combination of conditions (:mod:`.choice`). Its *leader* is the best
   setting so far, and its *form* says whether the trials prove that.
+- The *finalists* are the best simulated settings, if only those got live trials (:mod:`.finalists`).
 - An *effect* is how a metric changes along an axis (:mod:`.effects`), or with each of several (:mod:`.axes`).
 """
 
@@ -18,6 +19,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
 from itertools import zip_longest
+from typing import Any
 
 from ..checkers import harm as harms
 from ..errors import UsageError
@@ -26,7 +28,9 @@ from ..metrics.catalog import BUSIEST, CATCH_UP, FELL_BEHIND, LONGEST_OUTAGE, LO
 from ..metrics.grammar import combination_of
 from ..metrics.longest_outage import had_fault
 from ..results.decision import Ruling
+from ..results.grid import Point
 from ..results.result import SweepResult
+from ..results.store import Description
 from ..stats.contest import DECIDED, EQUAL, UNDECIDED, Form
 from ..stats.decision import is_above
 from ..subject import subject_of
@@ -71,6 +75,10 @@ class Summary:
         own_table: whether a script has named all metrics of the first table.
         declared: the metrics that the script's parts and models name, without those of parts that did not run.
         noun, verb: what the answer calls a group, and how it begins if it is decided. A study has others.
+        most_finalists, finalists: the number of ``--finalists``, and the cells that were chosen; None until they are.
+        simulated_only, live_only: with finalists, a summary of the groups of each runtime. The answer rests on the
+            live one, which is None without a complete trial.
+        conditions: the axes that are conditions, where the groups are too few to tell them from the settings.
     """
 
     groups: tuple[Group, ...]
@@ -89,11 +97,27 @@ class Summary:
     noun: str = "setting"
     verb: str = "Choose"
     governed: tuple[Measure, ...] = ()
+    most_finalists: int = 0
+    finalists: tuple[Point, ...] | None = None
+    simulated_only: Summary | None = None
+    live_only: Summary | None = None
+    conditions: tuple[str, ...] | None = None
 
     @property
     def answering(self) -> Summary:
-        """The summary that the answer and the first table are about: ``by_setting`` if there is one, else this one."""
-        return self.by_setting or self
+        """The summary that the answer and the first table are about: of the finalists, the settings, or this one."""
+        return self.live_only.answering if self.live_only else self.by_setting or self
+
+    @property
+    def asks_for_choice(self) -> bool:
+        """Whether the user or the script wants to be told a setting."""
+        return self.has_goal or self.raced or self.of_settings or bool(self.most_finalists)
+
+    @property
+    def untried_finalists(self) -> int:
+        """The number of finalists without a live trial, as when the budget ran out."""
+        tried = [group.cell for group in self.groups if group.runtime == "ray"]
+        return sum(point not in tried for point in self.finalists or ())
 
     @property
     def of_settings(self) -> bool:
@@ -108,7 +132,7 @@ class Summary:
     @property
     def choice_first(self) -> bool:
         """Whether the user asked for a choice. Otherwise the answer has only the effects, and names no winner."""
-        return bool(self.decisions) and (self.has_goal or self.raced or self.of_settings)
+        return bool(self.decisions) and self.asks_for_choice
 
     @cached_property
     def columns(self) -> tuple[Measure, ...]:
@@ -159,8 +183,11 @@ class Summary:
 
     @cached_property
     def effects(self) -> Effects:
-        """How the axes change the metrics. A summary of settings has none, because each stands for several cells."""
-        if self.of_settings:
+        """How the axes change the metrics. A summary of settings has none, because each stands for several cells.
+
+        Nor do finalists, which form no grid.
+        """
+        if self.of_settings or self.live_only or self.conditions is not None:
             return Effects()
         if self.own_table and not self.script_metric:  # a sentence is about the table below it, and about losses
             losses = [each for each in self.relevant if _is_loss(each)]
@@ -189,7 +216,7 @@ class Summary:
     @cached_property
     def leading(self) -> list[Group]:
         """The groups on which the answer is based. They all have the same runtime."""
-        return leading(self.groups)
+        return leading(self.live_only.groups if self.live_only else self.groups)
 
     @cached_property
     def decisions(self) -> tuple[Decision, ...]:
@@ -203,13 +230,13 @@ class Summary:
 
     def decisions_in(self, runtime: str) -> tuple[Decision, ...]:
         """Return the decisions from the trials of one runtime. Live and simulated trials are never pooled."""
-        if self.by_setting is not None:
-            return self.by_setting.decisions_in(runtime)
-        if self.own_table and not (self.has_goal or self.raced or self.of_settings):
+        if (own := self.by_setting if runtime == "sim" else self.live_only or self.by_setting) is not None:
+            return own.decisions_in(runtime)
+        if self.own_table and not self.asks_for_choice:
             return ()  # the script asks about effects
         # Void cells take part, so that a setting that failed under one condition is not recommended under all.
         cells = [group for group in self.groups if group.runtime == runtime]
-        conditions = conditions_of(cells)
+        conditions = conditions_of(cells) if self.conditions is None else self.conditions
         if self.goal.order and cells and not self.of_settings and len(conditions) == len(cells[0].point):
             conditions = ()  # every axis is a condition, so the goal chooses among them, such as the highest rate
         parts = [part for part in split_by(conditions, cells) if len(part) > 1 or self.goal.bounds]
@@ -238,8 +265,8 @@ class Summary:
 
         It is None if every cell was excluded, or if there are several conditions, each with its own best cell.
         """
-        if self.by_setting is not None:
-            return self.by_setting.winner
+        if self.answering is not self:
+            return self.answering.winner
         if not self.decisions and len(self.leading) == 1:
             return decide({}, self.leading, self.ranking, self.goal).winner
         return self.decisions[0].winner if len(self.decisions) == 1 else None
@@ -265,7 +292,7 @@ class Summary:
         """Whether the leader meets the user's bounds under every condition, misses them, or the trials cannot tell."""
         if not self.goal.bounds:
             return Outcome.MET
-        if self.untried or not self.decisions:
+        if self.untried or self.untried_finalists or not self.decisions:
             return Outcome.OPEN
         return Outcome.of_all(each.outcome for each in self.decisions)
 
@@ -283,9 +310,33 @@ def summarize(result: SweepResult) -> Summary:
     """Return the summary of a sweep, whether or not it has a script."""
     # Every part of a report calls this, and a result never changes. The key is its id, as a hash would read all trials.
     if id(result) not in _SUMMARIES:
-        _SUMMARIES[id(result)] = _summary_of(result)
+        _SUMMARIES[id(result)] = _with_finalists(_summary_of(result), result.description)
         weakref.finalize(result, _SUMMARIES.pop, id(result))
     return _SUMMARIES[id(result)]
+
+
+def _with_finalists(summary: Summary, description: Description) -> Summary:
+    """Add the summary of each runtime, so that no finalist's live number is compared with a simulated one."""
+    if not description.most_finalists:
+        return summary
+
+    def only(whole: Summary, runtime: str, **changes: Any) -> Summary:
+        groups = tuple(group for group in whole.groups if group.runtime == runtime)
+        if runtime == "ray":
+            changes["conditions"] = conditions_of([group for group in whole.groups if group.runtime == "sim"])
+        by_setting = whole.by_setting and only(whole.by_setting, runtime, **changes)
+        return replace(
+            whole, groups=groups, by_setting=by_setting, most_finalists=description.most_finalists, **changes
+        )
+
+    live = only(summary, "ray", noun="finalist")
+    return replace(
+        summary,
+        most_finalists=description.most_finalists,
+        finalists=description.finalists,
+        simulated_only=only(summary, "sim"),
+        live_only=live if live.leading else None,
+    )
 
 
 def _summary_of(result: SweepResult) -> Summary:

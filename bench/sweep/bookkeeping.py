@@ -3,6 +3,7 @@
 import functools
 import time
 from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
 
 import msgspec
 
@@ -195,6 +196,11 @@ class Bookkeeping:
             self._rows = {row.key: row for row in SweepResult.load(self.folder.path).rows}
         rows = with_capacities(list(self._rows.values()), self.description.searches or ())
         return SweepResult(self.folder.path, self.description, rows)
+
+    def _simulated_so_far(self) -> SweepResult:
+        """Return the same without live trials, so that those of an earlier invocation do not steer the simulation."""
+        result = self._result_so_far()
+        return replace(result, rows=tuple(row for row in result.rows if row.result.runtime == "sim"))
 
     # --- progress -----------------------------------------------------------------------------------------------------
 

@@ -62,7 +62,7 @@ def _without(text: str, sentence: str) -> str:
 def _led(sentence: str, conclusion: Conclusion, sweep: Sweep, result: SweepResult) -> Conclusion:
     """The conclusion that begins with the script's sentence. The script does not know a goal of the command line."""
     described = result.description
-    if described.want != sweep.want or (described.decide and not sweep.decide):
+    if described.want != sweep.want or (described.decide and not sweep.decide) or described.most_finalists:
         return replace(conclusion, details=(sentence, *conclusion.details))
     if makes_a_choice(result):
         choice = recommendation(summarize(result), briefly=True)

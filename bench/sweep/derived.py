@@ -36,13 +36,14 @@ def shared_by_cells(sweep: Sweep, options: Options, plain: Sequence[Cell], fault
     if any(cell.point.get(RATE) == MAX for cell in plain):
         aim = aim._replace(throughput=True)
     of_baseline = options.derived or Derived()
+    live = bool(options.live) and not options.finalists  # finalists must not change the simulated trials
     if _goes_beyond_baseline(options, plain, faults, trials):
-        of_baseline = kept(of_baseline, shared_by(trials, aim, live=bool(options.live)).values, aim)
-    shared = shared_by(trials, aim, of_baseline, live=bool(options.live))
+        of_baseline = kept(of_baseline, shared_by(trials, aim, live=live).values, aim)
+    shared = shared_by(trials, aim, of_baseline, live=live)
     if not (stored := _stored(options)).values():
         return shared
     fixed = Derived.of(kept(stored, shared.values, aim).values(), of_baseline.values())
-    return shared_by(trials, aim, fixed, live=bool(options.live))
+    return shared_by(trials, aim, fixed, live=live)
 
 
 def changes(options: Options, derived: Derived) -> list[str]:

@@ -151,6 +151,9 @@ def built_from(spec: Spec[Options]) -> tuple[dict[str, Any], Literal["sim", "ray
 
 def _runtime(options: Options, simulated: bool) -> Literal["sim", "ray"] | None:
     """Return ``ray`` by default, ``sim`` if the options ask for simulated trials, and None if they ask for both."""
+    options.check_finalists()
+    if options.finalists:  # with --runtime sim too, which then says where the whole grid runs
+        return None
     runtime = options.runtime
     if runtime is None and options.seeds == 0 and not options.live:
         raise UsageError("nothing to run with --seeds 0: give at least 1, or ask for live trials with --live")

@@ -20,6 +20,7 @@ from ..support.platforms import usable_cores
 from ..units import in_words, plural
 from .capacity import expected_probes
 from .described import settled_by
+from .finalists import only_these_live
 from .planning import plan, precision_of
 from .preparing import estimate_s
 from .probes import LIVE_S
@@ -51,6 +52,10 @@ def dry_run(sweep: Sweep, options: Options) -> None:
     for text in commands:
         print(text)
     workers = options.jobs or usable_cores()
+    if options.finalists:
+        cells = _with_likely_finalists(cells, options)
+        best = plural(options.finalists, "setting")
+        print(f"live trials: only for the best {best}, or so many under each condition if an axis is one")
     if is_search(sweep.command, (cell.point for cell in cells)):
         _searches(cells, seeds, live, workers, sweep.runs)
         return
@@ -80,6 +85,14 @@ def dry_run(sweep: Sweep, options: Options) -> None:
         else:
             what = "fewer seeds if that is short" + ", more if time is left" * (options.seeds_asked is None)
         print(f"budget {options.budget_s:g} s: {what}")
+
+
+def _with_likely_finalists(cells: Sequence[Cell], options: Options) -> list[Cell]:
+    """The finalists are not known yet, so those of the folder's last run stand for them, or else the first cells."""
+    before = None if options.out is None else RunFolder(options.out).description()
+    if before is not None and before.finalists and before.most_finalists == options.finalists:
+        return only_these_live(cells, before.finalists)
+    return only_these_live(cells, [cell.point for cell in cells if cell.lives][: options.finalists])
 
 
 def _finished(stored: Sequence[Row], cells: Sequence[Cell], wanted: Mapping[str, int], sweep: Sweep) -> Counter[str]:

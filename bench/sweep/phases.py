@@ -8,6 +8,8 @@ pairs a *plan*, which proposes the next trial, with an *executor*, which is wher
 2. The *live* trials run in real time, on Ray actors or against real servers.
 3. The *simulated* trials run in virtual time, in a pool of workers. They never run beside live trials.
 
+With ``--finalists``, the simulated trials come before the live ones, because they choose the cells that get those.
+
 The last two may continue as a *race*, which adds trials only where the answer is still open: to cells that may or may
 not meet a bound of the goal, and with ``--decide`` to the settings that are not ruled out. With ``rate=max``, *capacity
 searches* replace all phases. Each trial of such a search is a *probe*, which tests whether a cell sustains one rate.
@@ -18,6 +20,7 @@ import time
 from collections.abc import Callable, Collection, Sequence
 from contextlib import ExitStack
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 
 import msgspec
@@ -30,9 +33,8 @@ from ..execution.live import needs_ray
 from ..execution.parallel_live import choose_live
 from ..execution.plan import Listed, Plan
 from ..execution.pools import Here, choose, on_cluster
-from ..execution.preloads import announcement
 from ..execution.recorder import Recorder
-from ..execution.runner import Budget, Runner, estimate_live_s, stop_on_sigterm
+from ..execution.runner import Budget, Runner, stop_on_sigterm
 from ..execution.worker import ENTRY, THEN, bundle_of, own_versions
 from ..report.sentences.capacity import MARGIN, PROBES
 from ..results.evidence import EvidenceStore
@@ -44,19 +46,21 @@ from ..results.running import State, StateFile
 from ..results.store import Description
 from ..runtime import gcs
 from ..spec.sweep_options import Options
-from ..subject import subject_of
 from ..summary import summarize
 from ..summary.goals import goal_of, has_bounds
 from ..summary.thresholds import Threshold
 from ..support import hashing
 from ..support.bundle import loading, programs
-from ..units import exact_duration, in_words, plural
+from ..units import plural
+from .announcing import live_length, preloads
 from .bookkeeping import Bookkeeping
 from .capacity import Probed, Searching
+from .finalists import choose_finalists, only_these_live
 from .plan import CellJob, Fixed, UntilNarrow
 from .preparing import release_if_empty, unused_axes
 from .progress import Board, Progress, make_progress
 from .race import Judge, Race
+from .replaying import replay_notes
 from .settling import Settling
 from .stopping import until_settled
 
@@ -65,9 +69,8 @@ PREVIEW_SHARE = 0.05
 """The preview may take ``PREVIEW_S`` seconds plus this share of the budget."""
 LIVE_SHARE = 0.75
 """The share of the budget that live trials may use, if the sweep also has simulated trials."""
-
-LONG_S = 60.0
-"""Live trials that take longer than this together are announced."""
+SIMULATED_SHARE = 0.5
+"""The share of the budget that simulated trials may use, if live trials of finalists follow."""
 
 
 def how_to_resume(folder: Path) -> str:
@@ -192,26 +195,14 @@ class Phases(Bookkeeping):
         if executor is not None:
             executor.close()
 
-    def _announce_preload(self) -> None:
-        """Say that keys will be preloaded, because the first trial prints nothing for as long as that takes."""
-        simulated = [cell.trial("sim", 1) for cell in self.cells if self.seeds and cell.template.workload.preload]
-        live = [cell.trial("ray", 1) for cell in self.cells if self.live and cell.lives]
-        for text in filter(None, (announcement(simulated, self.entry), announcement(live))):
-            print(text, flush=True)
-
-    def _announce_length(self) -> None:
-        """Say how long the live trials will take, if a derived duration makes them longer than the user may expect."""
-        trials = [cell.template for cell in self.cells if cell.lives and "duration" in cell.template.derived_values]
-        if (total_s := self.live * sum(map(estimate_live_s, trials))) > LONG_S:
-            load = exact_duration(trials[0].duration)
-            print(f"Each trial needs {load} of load, so the live ones need {in_words(total_s)} in a row.", flush=True)
-
     def _run(self) -> SweepResult:
         """Run all phases, and load the result from what was stored. The caller has locked and opened the folder."""
-        for sentence in unused_axes(self.cells):
+        candidates = list(self.cells)
+        if self.options.finalists:
+            self.cells[:] = only_these_live(candidates, ())  # the board has the same list
+        preloaded = preloads(self.cells, self.seeds, self.live, self.entry)
+        for sentence in (*unused_axes(self.cells), *preloaded, *live_length(self.cells, self.live)):
             print(sentence, flush=True)
-        self._announce_preload()
-        self._announce_length()
         self.progress = self._make_progress(self.board)
         plans_need_results = any((self.precision, self.searches, self.options.decide, self._has_bounds, self._looks))
         recorder = Recorder(
@@ -226,11 +217,10 @@ class Phases(Bookkeeping):
         try:
             self._reuse_stored_trials()
             with gcs.before_exit(self._report_before_exit):
-                if self.searches:
-                    self._run_capacity_searches()
-                else:
-                    self._run_grid()
-            self._check_replay()
+                self._run_phases(candidates)
+            if self.entry == ENTRY:  # a script's own function may run something else than the trial
+                for note in replay_notes(self.cells, self._result_so_far):
+                    self._add_note(note)
         except ClusterLost as error:
             self._report_early_end(str(error))
             raise
@@ -243,22 +233,6 @@ class Phases(Bookkeeping):
         self.folder.compact()
         self._save_description(finished=not interrupted)
         return SweepResult.load(self.folder.path)
-
-    def _check_replay(self) -> None:
-        """Repeat one short trial of each hosted protocol, a violation if there is one, and add a note if it differs."""
-        subjects = map(subject_of, dict.fromkeys(cell.template.protocol for cell in self.cells))
-        hosted = [each.name for each in subjects if each.simulated and each.family.server.hosted]
-        if not hosted or self.entry != ENTRY:  # a script's own function may run something else than the trial
-            return
-        from ..determinism import REPEATED_S, difference
-
-        results = [row.result for row in self._result_so_far().rows]
-        short = [each for each in results if each.runtime == "sim" and each.trace_hash and each.took_s <= REPEATED_S]
-        short.sort(key=lambda each: each.verdict != "invalid")
-        for name in hosted:
-            first = next((each for each in short if each.protocol == name), None)
-            if first is not None and (sentence := difference(first.spec, first.trace_hash)):
-                self._add_note(f"{sentence}.")
 
     def _report_early_end(self, cause: str) -> None:
         """Store why the sweep ended early, and write a report of the trials that had finished."""
@@ -275,19 +249,45 @@ class Phases(Bookkeeping):
         finally:
             print(how_to_resume(self.folder.path))
 
-    def _run_grid(self) -> None:
-        """Run the preview, the live trials and the simulated trials, in that order."""
-        self._run_preview()
-        if self.live:
-            # Cell.enough limits only simulated trials.
-            live_cells = [replace(cell, enough=None) for cell in self.cells if cell.lives]
-            waiting = [cell for cell in live_cells if cell.waits]
-            if waiting and not needs_ray(self.options.address, [cell.template for cell in waiting]):
-                self._run_waiting_trials(self._missing_live_trials(waiting))
-                live_cells = [cell for cell in live_cells if not cell.waits]
-            self._run_live(self._with_race(self._missing_live_trials(live_cells), "ray"))
-        not_run = self._simulate(self._with_race(self._simulation_plan(), "sim")) if self.seeds else 0
-        if self.seeds and self._endless and self._settling is not None and self._settling.needless:
+    def _run_phases(self, candidates: Sequence[Cell]) -> None:
+        """Run the preview and the trials of both runtimes. Finalists are chosen among the ``candidates``."""
+        if self.searches:
+            self.progress.note(f"{PROBES}\n{MARGIN}")
+            live, simulated = partial(self._search_capacities, "ray"), partial(self._search_capacities, "sim")
+        else:
+            self._run_preview()
+            live, simulated = self._run_live_grid, self._simulate_grid
+        if self.live and not self.options.finalists:
+            live()
+        if self.seeds:
+            simulated()
+        if self.options.finalists and self._choose_finalists(candidates, self.options.finalists):
+            self._close_executor()  # no simulation runs beside live trials
+            live()
+
+    def _choose_finalists(self, candidates: Sequence[Cell], count: int) -> bool:
+        """Leave live trials to the best cells, store which these are, and return whether there are any."""
+        points = tuple(cell.point for cell in choose_finalists(self._simulated_so_far(), candidates, count))
+        self.cells[:] = only_these_live(candidates, points)
+        self.description = msgspec.structs.replace(self.description, finalists=points)
+        self._save_description(finished=False)
+        which = [f"finalists: {'; '.join(map(describe, points))}"] * bool(points)
+        for sentence in (*which, *preloads(self.cells, 0, self.live, self.entry), *live_length(self.cells, self.live)):
+            self.progress.note(sentence)
+        return bool(points)
+
+    def _run_live_grid(self) -> None:
+        # Cell.enough limits only simulated trials.
+        live_cells = [replace(cell, enough=None) for cell in self.cells if cell.lives]
+        waiting = [cell for cell in live_cells if cell.waits]
+        if waiting and not needs_ray(self.options.address, [cell.template for cell in waiting]):
+            self._run_waiting_trials(self._missing_live_trials(waiting))
+            live_cells = [cell for cell in live_cells if not cell.waits]
+        self._run_live(self._with_race(self._missing_live_trials(live_cells), "ray"))
+
+    def _simulate_grid(self) -> None:
+        not_run = self._simulate(self._with_race(self._simulation_plan(), "sim"))
+        if self._endless and self._settling is not None and self._settling.needless:
             self._simulate(Fixed(list(self.cells), None))
         if not_run and self.options.seeds_asked is not None:
             self._add_note(f"The budget left no time for {not_run} of the simulated trials that were asked for.")
@@ -303,7 +303,8 @@ class Phases(Bookkeeping):
         """Return when the budget for trials of this runtime ends, on the monotonic clock."""
         if self.options.budget_s is None or (self.options.exact and runtime == "sim"):
             return math.inf
-        return self.began + self.options.budget_s * (LIVE_SHARE if runtime == "ray" and self.seeds else 1.0)
+        first, share = ("sim", SIMULATED_SHARE) if self.options.finalists else ("ray", LIVE_SHARE)
+        return self.began + self.options.budget_s * (share if runtime == first and self.seeds else 1.0)
 
     # --- phases ------------------------------------------------------------------------------------------------------
 
@@ -389,7 +390,7 @@ class Phases(Bookkeeping):
         if self.precision is not None:
             return UntilNarrow([cell for cell in self.cells if cell.of(1)], self.precision)
         if self._looks:
-            return until_settled(self.cells, (*self._looks, self.seeds), self._result_so_far, self._aim_at)
+            return until_settled(self.cells, (*self._looks, self.seeds), self._simulated_so_far, self._aim_at)
         return Fixed(list(self.cells), None if self._endless and not self._has_bounds else self.seeds)
 
     @property
@@ -401,12 +402,14 @@ class Phases(Bookkeeping):
     def _with_race(self, first: Plan[CellJob], runtime: str) -> Plan[CellJob]:
         """Return a plan that runs ``first``, then the trials that undecided bounds need, then those of ``--decide``.
 
-        ``--decide`` races in one runtime only: the one that covers more cells, or the live one if they are equal.
+        ``--decide`` races in one runtime only: the one that covers more cells, or the live one if they are equal
+        or there are finalists.
         """
         live_cells = [cell for cell in self.cells if self.live and cell.lives]
         simulated = [cell for cell in self.cells if cell.of(self.seeds)]
         leads = (runtime == "ray") == (len(live_cells) >= len(simulated))
-        cells, races = live_cells if runtime == "ray" else simulated, self.options.decide and leads
+        races = self.options.decide and (runtime == "ray" if self.options.finalists else leads)
+        cells, leads = live_cells if runtime == "ray" else simulated, leads or bool(self.options.finalists)
         if not races and not self._has_bounds:
             return first
         judge = Judge(cells, runtime, self._show_race_status)
@@ -430,8 +433,8 @@ class Phases(Bookkeeping):
 
         return Race(first, next_turn)
 
-    def _run_capacity_searches(self) -> None:
-        """Search for the capacity of each cell, first with live trials and then with simulated ones."""
+    def _search_capacities(self, runtime: str) -> None:
+        """Search for the capacity of each cell that has trials of this runtime."""
 
         def at(point: Point) -> Cell:
             # Store the point before its trial, because a row is loaded only if the description lists its point.
@@ -442,12 +445,11 @@ class Phases(Bookkeeping):
 
         # A script's own metrics are not known before a trial has run, so probes are judged by the standard metrics.
         goal = goal_of(self.description.want)
-        self.progress.note(f"{PROBES}\n{MARGIN}")
-        if self.live:
+        if runtime == "ray":
             live_cells = [cell for cell in self.cells if cell.lives]
             self._searching = Searching(live_cells, self.live, "ray", goal, at, self._on_probe, self._stored_searches)
             self._run_live(self._with_race(self._searching, "ray"))
-        if self.seeds:
+        else:
             told, ended, adds = self._on_probe, self._stored_searches, self.options.adds_clients
             self._searching = Searching(self.cells, self.seeds, "sim", goal, at, told, ended, adds_clients=adds)
             if left := self._simulate(self._with_race(self._searching, "sim")):

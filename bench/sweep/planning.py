@@ -25,6 +25,7 @@ from ..summary.metrics import column_of
 from ..support import limits
 from ..units import plural
 from .expanding import Grid, error_for_compute, expand_grid
+from .finalists import LIVE_TRIALS, as_candidates
 from .runtimes import as_asked, check_live
 
 if TYPE_CHECKING:
@@ -39,7 +40,8 @@ def plan(sweep: Sweep, options: Options) -> tuple[list[Cell], Options, Grid]:
         asked += [*shown_columns(sweep, options), *goal_of(options.want or sweep.want).columns.values()]
         asked += [known_column(each.metric) or each.metric for each in sweep.thresholds]
     grid = expand_grid(sweep.under(options), options)
-    cells, options = as_asked(grid.cells[: options.cells], options)
+    cells = grid.cells[: options.cells]
+    cells, options = as_asked(as_candidates(cells) if options.finalists else cells, options)
     if not options.seeds:
         cells = [replace(cell, index=index) for index, cell in enumerate(each for each in cells if each.lives)]
         if not cells:
@@ -63,8 +65,9 @@ def _check_trial_limit(sweep: Sweep, cells: Sequence[Cell], options: Options) ->
     if precision is not None:
         asked["seeds"] = precision.most
     for what, each in asked.items():
-        total = sum(cell.of(each) if what == "seeds" else each for cell in cells)
-        limits.TRIALS.check_total(total, f"{plural(len(cells), 'cell')} with {limits.number(each)} {what} each")
+        some = cells if what == "seeds" else cells[: options.finalists]
+        total = sum(cell.of(each) if what == "seeds" else each for cell in some)
+        limits.TRIALS.check_total(total, f"{plural(len(some), 'cell')} with {limits.number(each)} {what} each")
 
 
 def calibration_of(sweep: Sweep, options: Options) -> Calibration | None:
@@ -100,7 +103,10 @@ def resolved(sweep: Sweep, options: Options) -> Options:
     budget = own_budget if options.budget_s is None else options.budget_s
     if options.runtime not in (None, "sim", "ray"):
         raise UsageError(f"unknown runtime {options.runtime!r}: sim or ray")
-    if options.runtime == "sim":
+    options.check_finalists()
+    if options.finalists:
+        live = live or LIVE_TRIALS
+    elif options.runtime == "sim":
         live = 0
     if options.runtime == "ray":
         # Nothing is simulated, so an explicit number of seeds means that many live trials.

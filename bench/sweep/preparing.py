@@ -192,4 +192,6 @@ def estimate_s(cells: Sequence[Cell], seeds: int, live_trials: int, workers: int
             if time.perf_counter() - began > ESTIMATE_S:
                 break
         simulated = sum(took) / len(took) * len(some) / workers
-    return simulated, live_trials * sum(estimate_live_s(cell.template) for cell in cells if cell.lives)
+    return simulated, live_trials * sum(
+        estimate_live_s(cell.trial("ray", 1)) for cell in cells if live_trials and cell.lives
+    )

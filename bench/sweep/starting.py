@@ -85,6 +85,7 @@ def _run(sweep: Sweep, options: Options, script: str) -> SweepResult:
         fixed=fixed,
         skipped=grid.skipped,
         decide=options.decide,
+        most_finalists=options.finalists or 0,
         resume=resuming.command_of(sweep.command, options),
         conditions=(*sweep.conditions, *faults.grid),
         variants=tuple(sweep.variants),

@@ -26,7 +26,7 @@ LOOKS = (5, 10)
 def looks_of(sweep: Sweep, options: Options, cells: Sequence[Cell]) -> tuple[int, ...]:
     """Return the numbers of seeds after which a sweep may stop. There are none if it has to run all its seeds."""
     spends_budget = options.budget_s is not None and not options.decide
-    if "sim" not in open_ended(sweep, options) or spends_budget or options.live:
+    if "sim" not in open_ended(sweep, options) or spends_budget or (options.live and not options.finalists):
         return ()
     # Only the shared answer is known to be settled. A comparison, a script or a published result may need more.
     if not sweep.has_shared_answer or options.baseline is not None or options.publish is not None:

@@ -44,6 +44,7 @@ LEADS = "•"
 SERVICE, VERDICT = "service", "verdict"
 SOUND = ("valid", "computed", "safety not checked")
 """The verdicts that cast no doubt on the numbers beside them."""
+EVERY_ROW = "In every row"
 SERVICE_NOTE = "The table says what was served in the last quarter of the fault."
 
 
@@ -339,7 +340,7 @@ def _in_every_row(fields: Sequence[_Field], about: Collection[Measure]) -> str:
         text = f"no {each.heading.partition(' per ')[0]}" if cell.text == "0" and not each.of_setting else text
         kind = kind_of(each.metric) if each.metric else each.heading
         kinds.setdefault(each.heading if kind in kinds and each.metric in about else kind, text)
-    return f"In every row: {', '.join(kinds.values())}." if kinds else ""
+    return f"{EVERY_ROW}: {', '.join(kinds.values())}." if kinds else ""
 
 
 # --- layout ---------------------------------------------------------------------------------------------------------

@@ -23,7 +23,7 @@ from ...support.literal import one_line
 from ...units import plural
 from ..benchmark import conditions, disturbance
 from ..benchmark.axes import effects_table
-from ..benchmark.brief import WIDTH, brief_table, service_cell, watched_metrics
+from ..benchmark.brief import EVERY_ROW, WIDTH, brief_table, service_cell, watched_metrics
 from ..benchmark.goal import goal_table, judged_bounds
 from ..benchmark.table import scores_of
 from ..sentences import advice, capacity, single_trial
@@ -32,7 +32,7 @@ from ..sentences.conclusions import alike_by, answered
 from ..sentences.wording import MARKS
 from ..tables import model
 from ..tables.digest import MOST_ROWS, trial_digest
-from .sections import Section, part_sections
+from .sections import Section, part_sections, simulated_sections
 
 COMMANDS = (advice.TO_REPLAY,)
 """The lines that begin so are not wrapped, so that they can be copied."""
@@ -64,6 +64,7 @@ class Opening:
         brief: makes the short form of ``scores`` for a width; None if there is none.
         parts: makes the tables of the sweep's parts for a width; None if it has none.
         only_parts: they replace the table of the whole sweep, because that marks no choice.
+        heading: of the table of the whole sweep, if it has only some of the cells.
         goal: a row for each bound, if the goal has several.
         effects: a row for each axis, if there are several.
         paste: configuration to copy.
@@ -90,6 +91,7 @@ class Opening:
     brief: Callable[[int], Table] | None = field(default=None, compare=False, repr=False)
     parts: Callable[[int], list[Section]] | None = field(default=None, compare=False, repr=False)
     only_parts: bool = False
+    heading: str = ""
     goal: Table | None = None
     effects: Table | None = None
     paste: str = ""
@@ -127,7 +129,7 @@ class Opening:
     def sections_within(self, width: int) -> list[Section]:
         """The table of the whole sweep, and those of its parts."""
         whole = None if self.only_parts else self.brief(width) if self.brief else self.scores
-        return [*([Section(whole)] if whole else []), *(self.parts(width) if self.parts else [])]
+        return [*([Section(whole, self.heading)] if whole else []), *(self.parts(width) if self.parts else [])]
 
     def tables(self) -> dict[str, Table]:
         """Its tables with all their rows, to be saved: ``table`` is a script's own, and ``scores`` the summary's."""
@@ -162,8 +164,13 @@ class Opening:
             if with_scores:
                 width = terminal_width() if full_table or self.brief is None else min(WIDTH, terminal_width())
                 sections = [Section(self.scores)] if full_table else self.sections_within(width)
-                parts += [_section_text(each, width) for each in sections]
-                legends = (each for section in sections for each in sentences(section.table.legend))
+                # The legends stand together at the end, unless a reader could not tell whose rows they describe.
+                of_rows = [each for each in sections if EVERY_ROW in each.table.legend]
+                apart = of_rows if len({each.table.legend for each in sections}) > 1 else []
+                parts += [_section_text(each, width, with_legend=each in apart) for each in sections]
+                legends = (
+                    each for section in sections if section not in apart for each in sentences(section.table.legend)
+                )
                 below[:0] = filter(None, [" ".join(dict.fromkeys(legends))])
             else:
                 below.append("The report also has the throughput, latency and harm of each setting.")
@@ -173,9 +180,9 @@ class Opening:
         return "\n\n".join(filter(None, parts)) + end + "".join(f"\n{each}" for each in below)
 
 
-def _section_text(section: Section, width: int) -> str:
+def _section_text(section: Section, width: int, *, with_legend: bool) -> str:
     above = wrapped_text(f"{section.heading}{':' * (section.heading[-1:] not in '?.')} {section.sentence}".strip())
-    return "\n".join(filter(None, [above, section.table.text(width)]))
+    return "\n".join(filter(None, [above, section.table.text(width), wrapped_text(section.table.legend) * with_legend]))
 
 
 def split(lines: Sequence[str]) -> tuple[str, tuple[str, ...]]:
@@ -233,6 +240,11 @@ def _unmarked(table: Comparison) -> Comparison:
     return msgspec.structs.replace(table, rows=rows)
 
 
+def _one_after_another(*layouts: Callable[[int], list[Section]] | None) -> Callable[[int], list[Section]] | None:
+    given = [*filter(None, layouts)]
+    return (lambda width: [section for each in given for section in each(width)]) if given else None
+
+
 def _watched(result: SweepResult, summary: Summary, *, only_parts: bool, scripted: bool) -> list[Measure]:
     """The metrics of all short tables, in which a disturbance counts. A script's own answer may rest on any metric."""
     tables = [*[summary] * (not only_parts), *(summarize(own) for _, own in parts_of(result))]
@@ -260,7 +272,7 @@ def opening(result: SweepResult, answer: str, table: Comparison | None, ruling: 
         violations, doubts = [*violations, *doubts], []
     note, scores, parts, only_parts = "", None, None, False
     measures: Sequence[Measure] = ()
-    further = ""
+    further = heading = ""
     raced: list[str] = []
     goal = effects = choice = None
     reason, brief, mark = advice.first_violation(result), None, MARKS[DECIDED]
@@ -277,6 +289,7 @@ def opening(result: SweepResult, answer: str, table: Comparison | None, ruling: 
             lines, ruling = own.answer.splitlines() if result.rows else ["No trial has finished."], own.ruling
         parts = part_sections(result, "\n".join(lines)) if table is None else None
         only_parts = parts is not None and not makes_a_choice(result)
+        parts = _one_after_another(simulated_sections(summary), parts)
         raced = _race(result, ruling.form if ruling else summary.form, decidable=_decidable(ruling))
         doubts = [*doubts, *conditions.unmeasured(result, summary)]
         if ruling is not None:
@@ -284,13 +297,14 @@ def opening(result: SweepResult, answer: str, table: Comparison | None, ruling: 
             table = table and _unmarked(table)  # the script chose without knowing the goal
         if ruling is not None and not only_parts:  # a script's own answer has its own tables
             goal, effects = goal_table(judged_bounds(summary.answering)), effects_table(summary.effects.variations)
-        summary = summary.answering
+        every, summary = (summary.by_setting or summary).groups, summary.answering  # the full table has both runtimes
+        heading = "Live trials of the finalists" * (len(every) > len(summary.groups))
         choice = ruling if summary.choice_first else None
         winners = _leaders(choice, summary.groups) if choice else []
         measures = _watched(result, summary, only_parts=only_parts, scripted=ruling is None)
         further = disturbance.further_metrics(summary.groups, summary.columns, measures)
         service = service_cell if summary.effects.service else None
-        scores = partial(scores_of, summary.groups, summary.columns, winners, service=service, best=summary.best)
+        scores = partial(scores_of, every, summary.columns, winners, service=service, best=summary.best)
         scores = scores if groups else None
         brief = partial(brief_table, summary, winners) if groups else None
     else:
@@ -316,6 +330,7 @@ def opening(result: SweepResult, answer: str, table: Comparison | None, ruling: 
         brief=(lambda width: marked(brief(width))) if brief else None,
         parts=parts,
         only_parts=only_parts,
+        heading=heading,
         scores=marked(noted(scores(), further)) if scores else None,
         all_scores=(lambda: marked(noted(scores(whole=True), further))) if scores else None,
         disturbed=disturbance.count_disturbed(result, measures),

@@ -7,9 +7,10 @@ from dataclasses import dataclass
 from ...results.answer import sentences
 from ...results.result import SweepResult
 from ...results.table import Table
-from ...summary import summarize
+from ...summary import Summary, summarize
 from ...summary.parts import makes_a_choice, parts_of
 from ...units import listed
+from ..benchmark.axes import effects_table
 from ..benchmark.brief import brief_table
 from ..sentences.conclusions import first_sentence
 from ..sentences.phrases import capitalized
@@ -43,6 +44,16 @@ def part_sections(result: SweepResult, answer: str) -> Callable[[int], list[Sect
         Section(brief_table(summary, (), width), heading, sentence)
         for summary, heading, sentence in zip(summaries, headings, ["", *others], strict=True)
     ]
+
+
+def simulated_sections(summary: Summary) -> Callable[[int], list[Section]] | None:
+    """Return what lays out the simulated grid below the table of its finalists; None if no finalist ran live."""
+    if summary.live_only is None or summary.simulated_only is None:
+        return None
+    simulated = summary.simulated_only
+    effects = [Section(each, "In the simulation") for each in [effects_table(simulated.effects.variations)] if each]
+    heading = "All simulated settings" if effects else "In the simulation"
+    return lambda width: [*effects, Section(brief_table(simulated.answering, (), width), heading)]
 
 
 def shared_note(sections: Sequence[Section]) -> str:

@@ -58,7 +58,7 @@ def concluded(
     elif not found.answer:
         few = 0 < len(found.details) <= FEW_DETAILS
         found = replace(found, answer=" ".join(found.details), details=()) if few else answered(found, result)
-    elif result.description.want or _raced(result):  # the script knows neither the goal nor the race
+    elif result.description.want or result.description.most_finalists or _raced(result):  # the script knows none
         found = answered(replace(found, details=(found.answer, *found.details)), result)
     beware = [sentence for sentence in remarks(result) if sentence not in found.answer]
     return replace(found, details=(*found.details, *beware)), problem

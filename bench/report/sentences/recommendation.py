@@ -12,7 +12,7 @@ from ...summary.judging import Outcome
 from ...summary.metrics import measure
 from ...summary.outcomes import VIOLATION, outcomes_of
 from ...units import listed
-from . import evidence, unresolved
+from . import evidence, finalists, unresolved
 from .bounds import bound_text
 from .caveats import untried, why_unserved
 from .choice import choice_text
@@ -43,7 +43,7 @@ def recommendation(summary: Summary, *, briefly: bool = False, stated: Stated | 
     """
     effects = summary.effects
     leaders, stated = Leaders(summary), stated or Stated()
-    cells, summary = summary.leading, summary.answering
+    cells, of_finalists, summary = summary.leading, finalists.sentences(summary), summary.answering
     said = [
         *_answer(summary, briefly, stated, leaders),
         *leaders.sentences(stated),
@@ -51,7 +51,7 @@ def recommendation(summary: Summary, *, briefly: bool = False, stated: Stated | 
         *evidence.sentences(summary),
         *reservations(cells, summary.command, effects),
     ]
-    return " ".join(said).replace(" \n", "\n")
+    return "\n".join(filter(None, [" ".join(said).replace(" \n", "\n"), " ".join(of_finalists)]))
 
 
 def _answer(summary: Summary, briefly: bool, stated: Stated, leaders: Leaders) -> list[str]:
