@@ -53,7 +53,11 @@ class Gauges:
         self._export({})
 
     def _export(self, values: dict[tuple[str, str], float]) -> None:
-        """Set these series, and the others to NaN. Ray cannot delete a series, and would repeat its last value."""
+        """Set these series, and the others to NaN.
+
+        Ray has no call that deletes a series, and repeats its last value for two report intervals. Its agent leaves a
+        NaN out of a scrape, or with an older OpenTelemetry passes it on, which Prometheus plots as a gap.
+        """
         ray = sys.modules.get("ray")  # real servers on this machine run without it
         if ray is None or not ray.is_initialized():
             return

@@ -11,12 +11,15 @@ import tempfile
 import time
 from collections.abc import Iterator
 from pathlib import Path
+from statistics import median
 from typing import Any
 
 import pytest
 
 from bench.network.measured import read_network
+from bench.results.running import standing
 
+from ...results.waiting import wait_for_state
 from .raylets import Raylets, bare_environment
 
 pytestmark = [pytest.mark.live, pytest.mark.long]
@@ -67,6 +70,21 @@ def bench(raylets: Raylets, *words: str, **variables: str) -> subprocess.Complet
 
 def left_on_disk(raylets: Raylets) -> list[str]:
     return [each.name for each in (raylets.folder / "disk").glob("qb-*")]
+
+
+def test_trials_side_by_side_are_sampled_under_their_own_cells(raylets: Raylets, tmp_path: Path) -> None:
+    words = "sweep raft nodes=1 rate=100,300 --arrival constant --duration 10 --seeds 1 --jobs 2 --no-floor"
+    where = ["--address", raylets.address, "--out", str(tmp_path)]
+    with subprocess.Popen(**driver(raylets, "-m", "bench", *words.split(), *where)) as sweep:
+        try:
+            state = wait_for_state(tmp_path, lambda state: sum(len(each.samples) > 2 for each in state.trials) == 2)
+            sweep.communicate(timeout=90)
+        finally:
+            sweep.kill()
+    rates = {each.cell: median(one.served_per_s or 0 for one in each.samples) for each in state.trials}
+    assert rates == pytest.approx({"nodes 1, rate 100": 100, "nodes 1, rate 300": 300}, rel=0.3)
+    assert (state.done, state.total, sweep.returncode) == (0, 2, 0)
+    assert standing(tmp_path).status == "finished"
 
 
 def test_a_trial_runs_on_three_machines_with_the_code_it_is_given(raylets: Raylets) -> None:

@@ -26,7 +26,8 @@ from bench.runtime.ray.driver.session import RaySession
 from bench.runtime.ray.workers.calls import answers
 from bench.trial import Trial
 from bench.workload.spec import Workload
-from tests.bench.results.waiting import wait_for_sample
+
+from ...results.waiting import wait_for_sample
 
 pytestmark = pytest.mark.live
 ROOT = Path(__file__).parents[4]
