@@ -42,7 +42,7 @@ class Entry:
 
     Attributes:
         name: of its folder.
-        when: when it began, for people; empty if that is not known.
+        when: when it began, to the second, because the earlier of two runs is the baseline of their comparison.
         title: its question, or what was run.
         answer: the first words of its report.
         kind: ``sweep``, ``study``, ``answer``, ``live trial``, ``simulated trial``, or that of a document.
@@ -170,7 +170,7 @@ def entry(folder: Path) -> Entry:
         badges = harmed.badges() if result.error is None and result.trial == "complete" else totals_of([result])[1:]
         return Entry(
             folder.name,
-            when=_minute(str(result.provenance.get("time", ""))) or _changed(folder),
+            when=_second(str(result.provenance.get("time", ""))) or _changed(folder),
             title=_trial_title(result.spec),
             answer=(f"{first}. " if first and first.caveat else "") + single_trial.answer(result),
             kind="live trial" if result.runtime == "ray" else "simulated trial",
@@ -249,7 +249,7 @@ def _sweep(folder: Path) -> Entry:
     verb, progress = "sweep" if study is None else "tune", progress_of(folder)
     return Entry(
         folder.name,
-        when=_minute(str(sitting.get("time", ""))) or _changed(folder),
+        when=_second(str(sitting.get("time", ""))) or _changed(folder),
         title=description.question,
         answer=f"Provisional: {answer}" if answer and progress else answer,
         inputs=typed_arguments(description.sittings, verb) or description.command.removeprefix(f"bench {verb} "),
@@ -268,7 +268,7 @@ def _answer(folder: Path) -> Entry:
     badges = {"invalid": "✗ a protocol broke its promise", "unknown": "no trial had a verdict"}
     return Entry(
         folder.name,
-        when=_minute(str(found.provenance.get("time", ""))) or _changed(folder),
+        when=_second(str(found.provenance.get("time", ""))) or _changed(folder),
         title=found.title,
         answer=found.recommendation,
         inputs=typed([each for each in found.inputs if not each.default]) or "all defaults",
@@ -307,12 +307,12 @@ def _trials(folder: Path, description: Description, study: StudyResult | None) -
     return list(found.values())
 
 
-def _minute(time: str) -> str:
-    return time[:16].replace("T", " ")
+def _second(time: str) -> str:
+    return time[:19].replace("T", " ")
 
 
 def _changed(folder: Path) -> str:
-    return datetime.fromtimestamp(folder.stat().st_mtime, UTC).strftime("%Y-%m-%d %H:%M")
+    return datetime.fromtimestamp(folder.stat().st_mtime, UTC).strftime("%Y-%m-%d %H:%M:%S")
 
 
 def page(root: Path, listed: list[Entry], *, served: bool = False) -> str:

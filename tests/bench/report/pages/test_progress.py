@@ -97,6 +97,12 @@ def test_the_list_distinguishes_the_four_states(tmp_path: Path) -> None:
     assert state() is None
 
 
+def test_runs_of_one_minute_are_listed_by_their_time(tmp_path: Path) -> None:
+    for name, second in (("before", 10), ("after", 40)):
+        sweep_of(tmp_path / name, [], sittings=({"time": f"2026-01-02T03:04:{second}+00:00"},))
+    assert [each.name for each in index.entries(tmp_path)] == ["after", "before"]
+
+
 def test_an_interrupted_single_trial_has_the_command_that_repeats_it(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -106,7 +112,7 @@ def test_an_interrupted_single_trial_has_the_command_that_repeats_it(
     with StateFile(folder, State):
         pass
     html = Site(folder.parent, load, command_of).report(folder.name).decode()
-    assert 'data-status="interrupted"' in html and f'id="resume">{command_of(trial)}<' in html
+    assert 'data-status="interrupted"' in html and command_of(trial) in re.sub("</?bdi.*?>", "", html)
 
 
 @pytest.mark.parametrize(

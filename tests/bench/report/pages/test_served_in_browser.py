@@ -136,6 +136,25 @@ def test_the_list_finds_what_was_typed(tab: Page) -> None:
         assert sorted(listed(tab)) == ["a", "b", "harmful"]
 
 
+def test_a_phone_shows_harm_in_lines_and_enlarges_a_plot_that_is_tapped(tab: Page) -> None:
+    (RUNS / "a").mkdir()
+    harm = Harm(count=1, of=9, example="an acknowledged write of k1 was missing from the final read " * 3)
+    (RUNS / "a" / "result.json").write_bytes(
+        msgspec.json.encode(result(Trial(protocol="raft"), harm={"lost_writes": harm}))
+    )
+    with serving(RUNS) as server:
+        tab.open(server.address("a/"))
+        for width in (100, PHONE):  # a table that was once too wide stays a list of cards
+            tab.look(width=width)
+            tab.run("dispatchEvent(new Event('resize'))")
+        assert tab.run("document.querySelector('.harms tbody tr').offsetHeight") < 160
+        assert tab.run("getComputedStyle(document.querySelector('.harms .remark'), '::before').content") == "none"
+        plot_width = "document.querySelector('svg.figure').getBoundingClientRect().width"
+        assert tab.run(plot_width) == pytest.approx(PHONE, abs=10)
+        tab.click("svg.figure")
+        assert tab.run(plot_width) > 1.5 * PHONE and tab.run("document.documentElement.scrollWidth") == PHONE
+
+
 def test_a_page_follows_its_run_and_keeps_the_place_of_its_reader(tab: Page, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(progress, "SHORTEST_PAUSE_S", 0.0)
     monkeypatch.setattr(progress, "REPORT_SHARE", 100.0)
