@@ -5,7 +5,7 @@ from pathlib import Path
 
 import click
 
-from ..errors import worst_exit
+from ..errors import EXIT_UNKNOWN, worst_exit
 from ..report import render, sectioned
 from ..report.pages.markdown import write_markdown
 from ..report.sources import load_sections
@@ -67,9 +67,11 @@ def _explanation(result: SweepResult, trust: bool) -> Explanation:
 
 
 def _exit_code(result: SweepResult) -> int:
-    """The exit code that follows from the stored trials and the stored goal."""
+    """The exit code that follows from the stored trials and the stored goal. An unfinished run decides nothing."""
     if result.study is None:
-        return worst_exit([result.exit_code(), summarize(result).outcome.value])
-    from ..tune.api import exit_code
+        codes = [result.exit_code(), summarize(result).outcome.value]
+    else:
+        from ..tune.api import exit_code
 
-    return exit_code(result.study, LiveResult.load(result.folder))
+        codes = [exit_code(result.study, LiveResult.load(result.folder))]
+    return worst_exit(codes + [EXIT_UNKNOWN] * result.interrupted)

@@ -251,12 +251,12 @@ class Phases(Bookkeeping):
 
     def _run_phases(self, candidates: Sequence[Cell]) -> None:
         """Run the preview and the trials of both runtimes. Finalists are chosen among the ``candidates``."""
+        live, simulated = self._run_live_grid, self._simulate_grid
         if self.searches:
             self.progress.note(f"{PROBES}\n{MARGIN}")
             live, simulated = partial(self._search_capacities, "ray"), partial(self._search_capacities, "sim")
         else:
             self._run_preview()
-            live, simulated = self._run_live_grid, self._simulate_grid
         if self.live and not self.options.finalists:
             live()
         if self.seeds:

@@ -2,7 +2,7 @@
 
 from collections import defaultdict
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from ...results.answer import sentences
 from ...results.result import SweepResult
@@ -53,7 +53,9 @@ def simulated_sections(summary: Summary) -> Callable[[int], list[Section]] | Non
     simulated = summary.simulated_only
     effects = [Section(each, "In the simulation") for each in [effects_table(simulated.effects.variations)] if each]
     heading = "All simulated settings" if effects else "In the simulation"
-    return lambda width: [*effects, Section(brief_table(simulated.answering, (), width), heading)]
+    settings = simulated.answering
+    settings = replace(settings, asked=(*settings.ranking[:1], *settings.asked))  # that metric chose the finalists
+    return lambda width: [*effects, Section(brief_table(settings, (), width), heading)]
 
 
 def shared_note(sections: Sequence[Section]) -> str:

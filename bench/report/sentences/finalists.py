@@ -44,7 +44,8 @@ def _which(summary: Summary, simulated: Summary, contests: Sequence[Decision], c
     count, settings = sum(map(len, chosen)), sum(len(each.groups) for each in contests)
     start = f"Live trials went to the best {count} of {plural(settings, 'simulated setting')}"
     if len(contests) > 1:
-        return f"{start}, up to {summary.most_finalists} under each of {len(contests)} conditions, {by}."
+        names = some_of([group.name for own in chosen for group in own])
+        return f"{start}, up to {summary.most_finalists} under each of {len(contests)} conditions, {by}: {names}."
     return f"{start}, {by}: {some_of([setting_of(group, contests[0]) for group in chosen[0]])}."
 
 

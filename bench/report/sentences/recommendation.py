@@ -51,7 +51,10 @@ def recommendation(summary: Summary, *, briefly: bool = False, stated: Stated | 
         *evidence.sentences(summary),
         *reservations(cells, summary.command, effects),
     ]
-    return "\n".join(filter(None, [" ".join(said).replace(" \n", "\n"), " ".join(of_finalists)]))
+    paragraphs = [" ".join(said).replace(" \n", "\n"), " ".join(of_finalists)]
+    if len(summary.leading) > 1 and not summary.decisions:  # nothing was compared, so the finalists are the news
+        paragraphs.reverse()
+    return "\n".join(filter(None, paragraphs))
 
 
 def _answer(summary: Summary, briefly: bool, stated: Stated, leaders: Leaders) -> list[str]:

@@ -4,6 +4,7 @@ import re
 from collections.abc import Iterator
 from pathlib import Path
 
+import msgspec
 import pytest
 from click.testing import CliRunner, Result
 
@@ -12,7 +13,7 @@ from bench.cli import main
 from bench.report.render import kept_in
 from bench.report.stored_markup import own_page
 from bench.report.templates import paragraphs
-from bench.sweep import SweepResult
+from bench.sweep import RunFolder, SweepResult
 from bench.systems.registry import description_of
 
 from ...browser import Page, browsing, chromium
@@ -102,6 +103,13 @@ def test_the_exit_code_is_the_worst_of_all(
     done = report("a", "b", "a")
     assert (done.exit_code, done.stdout.splitlines()[-1]) == (code, "runs/a+b.html")
     assert Path("runs/a+b.html").read_text().count('<section class="run"') == 2
+
+
+def test_an_unfinished_run_leaves_the_exit_code_open(tmp_path: Path) -> None:
+    stored(tmp_path / "a", [made(3, 1)])
+    described = stored(tmp_path / "b", [made(3, 1, "ray")]).description
+    RunFolder(tmp_path / "b").describe(msgspec.structs.replace(described, finished=False))
+    assert report(tmp_path / "a", tmp_path / "b", "--out", tmp_path / "both.html").exit_code == 3
 
 
 def test_a_trial_is_found_in_any_section(runs: list[Path], tmp_path: Path) -> None:

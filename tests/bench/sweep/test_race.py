@@ -95,6 +95,17 @@ def test_a_disturbed_trial_is_repeated_at_most_twice_and_stays_in_the_frame(tmp_
     assert len(run_sweep(sweep, out=tmp_path, jobs=1, decide=True).rows) == len(frame) and HELD_UP.total() == runs
 
 
+def run_always_held_up(trial: Trial, **_: Any) -> tuple[Result, None]:
+    """Both settings have an outage of 0.3 s, but the machine adds 1 s to every trial with 3 nodes."""
+    held_s = float(trial.nodes == 3)
+    return replace(fake.result(trial, 0.3 + trial.seed / 1000 + held_s), bias=Bias(timer_lateness_max_s=held_s)), None
+
+
+def test_a_race_ends_undecided_if_the_repeats_are_disturbed_too(tmp_path: Path) -> None:
+    result = run_sweep(sweep_of(3, 5, entry="run_always_held_up"), out=tmp_path, jobs=1, decide=True, budget=20)
+    assert (summarize(result).form, trials_by_nodes(result)) == ("undecided", {3: 3 * 3, 5: 3})
+
+
 def test_a_turn_fills_a_cluster_but_at_most_doubles_the_trials() -> None:
     assert next_seeds(3, 2, 1) == range(4, 5)
     assert next_seeds(20, 2, 16) == range(21, 29)
