@@ -30,7 +30,9 @@ class Gauges:
     """
 
     def __init__(self, run: str, cell: str, seed: int) -> None:
-        self._labels = dict(zip(LABELS, (run, cell, str(seed)), strict=True))
+        # Ray raises an error for a label that is not ASCII, such as that of a cell with a latency in µs.
+        values = (str(each).encode("ascii", "backslashreplace").decode() for each in (run, cell, seed))
+        self._labels = dict(zip(LABELS, values, strict=True))
         self._gauges: dict[str, Any] = {}
         self._series: set[tuple[str, str]] = set()  # the name and the node of each that has had a value
 

@@ -77,6 +77,14 @@ def test_gauges_repeat_no_value_that_is_no_longer_measured(monkeypatch: pytest.M
     assert len(series) == 6 and not known()
 
 
+def test_ray_accepts_the_labels_of_any_cell(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("ray.is_initialized", lambda: True)  # as under Ray Client, this process has no agent
+    monitor = Monitor("übung")
+    monitor.add("a", 'latency 500 µs, name "x"', 1, Sample(at_s=1, duration_s=9, errors=0, leader="n1"))
+    assert monitor.trials()[0].cell == 'latency 500 µs, name "x"'
+    monitor.end_all()
+
+
 def served_by(history: Any, until_s: float) -> int:
     return int(((history.outcome == OK) & (history.completed <= until_s * SECOND)).sum())
 
