@@ -18,7 +18,7 @@ from ..report.templates import environment
 from ..results import mirror
 from ..results.result import Panel
 from ..summary import Estimate, Group
-from ..units import plural
+from ..units import listed, plural
 from . import words
 from .changes import Change, Pair
 from .comparing import Comparison, OtherMachines, compare, with_intervals
@@ -28,8 +28,8 @@ MOST_PLOTS = 12
 """Only the first cells get a plot, because each takes a tenth of a second or more. Those that changed come first."""
 LOOKS = {"plain": "", "bad": "invalid", "good": "valid", "note": "unknown"}
 """The class that colours each kind of line."""
-WIDEST_CHANGE = 1.0
-"""The bars of intervals end at a change of 100%, so that one huge change does not shrink all others to dots."""
+LARGEST_FACTOR = 10.0
+"""The bars of intervals end at a change by this factor, so that one huge change does not shrink all others to dots."""
 
 
 class Bar(NamedTuple):
@@ -74,6 +74,7 @@ def page(found: Comparison, before: Side, after: Side) -> str:
         found=found,
         look=LOOKS[kind],
         conclusion=conclusion + words.caveat(found),
+        worse=listed([*dict.fromkeys(words.change_row(found, each).metric for each in found.regressions)]),
         conditions=words.conditions_warning(found),
         remarks=[*words.verdict_lines(found), *(("note", text) for text in words.doubts(found))],
         cells=_cells(found, before, after.named_like(before)),
@@ -115,8 +116,8 @@ def _cells(found: Comparison, before: Side, after: Side) -> list[CellPart]:
     changes: dict[str, list[Change]] = {each.cell: [] for each in words.by_importance(found.changes)}
     for change in found.changes:
         changes[change.cell].append(change)
-    ends = [abs(end) for each in found.changes for end in (each.change, each.low, each.high) if end]
-    widest = min(WIDEST_CHANGE, max(ends, default=WIDEST_CHANGE))
+    ends = (end for each in found.changes for end in (each.change, each.low, each.high) if end)
+    widest = max((abs(_log_factor(end)) for end in ends), default=0.0) or 1.0
     parts = []
     for number, (cell, own) in enumerate(changes.items()):
         pairs = [Pair.of(before, after, cell, each.metric) for each in own]
@@ -133,7 +134,12 @@ def _cells(found: Comparison, before: Side, after: Side) -> list[CellPart]:
 def _bar(change: Change, widest: float) -> Bar | None:
     if change.change is None or change.low is None or change.high is None:
         return None
-    return Bar(*(50 + 50 * max(-1, min(1, each / widest)) for each in (change.low, change.change, change.high)))
+    return Bar(*(50 + 50 * _log_factor(each) / widest for each in (change.low, change.change, change.high)))
+
+
+def _log_factor(share: float) -> float:
+    """On this scale, a halving is as far from no change as a doubling."""
+    return math.log(min(LARGEST_FACTOR, max(1 / LARGEST_FACTOR, 1 + share)))
 
 
 def _dots(before: Estimate, after: Estimate) -> tuple[list[Dot], list[Dot]]:
@@ -144,7 +150,7 @@ def _dots(before: Estimate, after: Estimate) -> tuple[list[Dot], list[Dot]]:
     def dots(side: Estimate) -> list[Dot]:
         places = [(each.value - least) / (most - least) if most > least else 0.5 for each in side.readings]
         return [
-            Dot(100 * place, each.best != each.worst) if math.isfinite(each.value) else Dot(100.0, True)
+            Dot(100 * place if math.isfinite(each.value) else 100.0, each.at_most or math.isinf(each.worst))
             for each, place in zip(side.readings, places, strict=True)
         ]
 

@@ -23,7 +23,8 @@ from ...results.answer import ANSWER, Answer
 from ...results.files import holds_trials
 from ...results.keys import row_with
 from ...results.single_runs import is_run
-from ..render import HOME
+from ..plotting.style import style
+from ..render import HOME, kept_in, page
 from ..stored_markup import own_page
 from . import answer, documents, index, progress, violations
 from .responses import Refused, not_found, scripts
@@ -202,9 +203,9 @@ class Site:
         with self._one_at_a_time:
             kept = self._kept.get(folder.name)
             if kept is None or kept.files != files:
-                began = time.thread_time()
-                html = self._written(folder, files) or self._rendered(folder)
-                kept = self._kept[folder.name] = _Report(files, html, time.thread_time() - began)
+                written = self._written(folder, files)
+                kept = _Report(files, written, 0.0) if written else self._rendered(folder, files)
+                self._kept[folder.name] = kept
             self._kept.move_to_end(folder.name)
             while len(self._kept) > KEPT:
                 self._kept.popitem(last=False)
@@ -220,12 +221,13 @@ class Site:
         # one of another version, whose script would not run
         return html if any(f"<script>{each.decode()}</script>" in html for each in scripts()) else None
 
-    def _rendered(self, folder: Path) -> str:
-        from ..render import kept_in, page
-
+    def _rendered(self, folder: Path, files: Files) -> _Report:
         if (folder / ANSWER).is_file():
-            return answer.page(answer.load(folder), folder)
-        return page(self._load(folder), kept_in(folder), write=False, again=self._again)
+            return _Report(files, answer.page(answer.load(folder), folder), 0.0)
+        with style():  # This imports the plotting libraries, which the next report will not have to pay for.
+            began = time.thread_time()
+        html = page(self._load(folder), kept_in(folder), write=False, again=self._again)
+        return _Report(files, html, time.thread_time() - began)
 
 
 def _comparing(before: str, after: str, *, force: bool) -> str:

@@ -42,6 +42,8 @@ def test_the_file_has_the_changes_of_the_terminal_and_is_the_page_that_is_served
     row = row_of(found.html, "p99")
     (interval,) = re.findall(r"\+20\.0% \((.*?)\)", done.stdout)
     assert all(part in row for part in ("+20.0%", interval, "regression"))
+    low, estimate = map(float, re.findall(r"left: ([\d.]+)%", row.partition('class="trials"')[0]))
+    assert 50 < low < estimate < 100 and "right: 0.0%" in row, "the only change spans the half that means more"
     places = [float(each) for each in re.findall(r"left: ([\d.]+)%", row.partition('class="trials"')[2])]
     # The values are 10.01 to 10.09 ms, and 12.012 to 12.108 ms.
     assert [places[at] for at in (0, 8, 9, 17)] == [0, round(8 / 2.098, 1), round(200.2 / 2.098, 1), 100]
