@@ -12,7 +12,8 @@ What keeps it so:
 - An address is split and unquoted once; ``..``, hidden names and anything with a backslash or a NUL are refused. Files
   are opened part by part below the folder without following links.
 - Nothing of a response may load from elsewhere (``Content-Security-Policy``), nor be framed or read by other sites. Of
-  scripts only those of the templates run, told by their hash: not what somebody put into the files of a run.
+  scripts only those of the templates run, and those of a page with the user's signature, told by their hash:
+  not what somebody put into the files of a run.
 """
 
 import hmac
@@ -30,13 +31,14 @@ from urllib.parse import parse_qsl, quote, unquote_to_bytes, urlsplit
 
 from ...errors import UsageError
 from ...support import private
-from .responses import Moved, Refused, not_found, policy, refusal_page
+from .responses import Moved, Refused, not_found, policy, policy_for, refusal_page
 from .site import Site
 
 LOOPBACK = "127.0.0.1"
 TOKEN_IN_PATH = re.compile(r"/([^/?#]*)")
 TOKEN_IN_QUERY = re.compile(r"(?<=[?&])token=([^&#]*)&?")
 TRIAL_PAGE = re.compile(r"trial-(\w+)\.html")
+SCRIPT = re.compile(rb"<script>(.*?)</script>", re.DOTALL)
 TYPES = {
     ".json": "application/json",
     ".parquet": "application/vnd.apache.parquet",
@@ -221,7 +223,7 @@ class Handler(BaseHTTPRequestHandler):
     def _is_token(self, given: str) -> bool:
         return hmac.compare_digest(given.encode(), self.token.encode())
 
-    def _found(self, names: list[str], folder: bool) -> tuple[str, bytes]:
+    def _found(self, names: list[str], folder: bool) -> tuple[str, bytes] | tuple[str, bytes, dict[str, str]]:
         if not names:
             return HTML, self.site.index()
         if names == ["compare"] and not folder and (query := self.query):
@@ -229,7 +231,9 @@ class Handler(BaseHTTPRequestHandler):
         if len(names) == 1 and not folder:
             if (self.site.root / names[0]).is_dir():
                 raise Moved(f"/{quote(names[0], safe='')}/")
-            return HTML, self.site.document(names[0])
+            # A signed page cannot be rendered again, so it keeps the scripts of the release that wrote it.
+            page = self.site.document(names[0])
+            return HTML, page, {"Content-Security-Policy": policy_for(SCRIPT.findall(page))}
         if names[1:] == ["progress"] and not folder:
             return HTML, self.site.progress(names[0])
         if len(names) == 1 or names[1:] == ["report.html"]:

@@ -16,6 +16,7 @@ from click.testing import CliRunner
 from bench.checkers.harm import Harm
 from bench.cli import main
 from bench.report.pages import progress
+from bench.report.render import write_page
 from bench.report.sources import load
 from bench.results.running import RunningTrial, State, StateFile
 from bench.systems.registry import description_of
@@ -100,6 +101,13 @@ def test_the_files_of_compare_and_report_stand_alone_and_are_listed(tab: Page) -
         assert tab.seen.complaints == []
         tab.open(server.address("stranger.html"))
         assert texts(tab, "h1") == ["404 Not Found"]
+
+
+def test_a_page_that_an_earlier_release_signed_keeps_its_script(tab: Page) -> None:
+    write_page("<title>old</title><script>document.title = 'ran'</script>", RUNS / "a+b.html")
+    with serving(RUNS) as server:
+        tab.open(server.address("a+b.html"))
+        assert tab.run("document.title") == "ran"
 
 
 def test_a_refusal_leads_to_the_start_page(tab: Page) -> None:
