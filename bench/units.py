@@ -60,7 +60,7 @@ def parse_share(text: str) -> float:
     written = text.strip()
     try:
         return float(Decimal(written[:-1]) / 100) if written.endswith("%") else float(written)
-    except ValueError, ArithmeticError:
+    except (ValueError, ArithmeticError):
         return math.nan
 
 

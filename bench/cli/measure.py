@@ -115,7 +115,7 @@ def _resolved(name: str, host: str) -> str:
 
     try:
         return str(min(socket.getaddrinfo(host, None, type=socket.SOCK_DGRAM), key=lambda each: each[0])[4][0])
-    except OSError, UnicodeError:
+    except (OSError, UnicodeError):
         raise UsageError(f"{name}={host} is neither an IP address nor a host name that is known here") from None
 
 

@@ -75,7 +75,7 @@ def _reports(path: Path, text: str) -> Iterator[_Report]:
     for start in _REPORT.finditer(text):
         try:
             yield msgspec.convert(json.JSONDecoder().raw_decode(text, start.start())[0], _Report, strict=False)
-        except ValueError, RecursionError, msgspec.ValidationError:
+        except (ValueError, RecursionError, msgspec.ValidationError):
             raise UsageError(f"{path} is a report of fio that is damaged or cut off: write it with --output") from None
 
 

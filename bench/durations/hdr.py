@@ -122,7 +122,7 @@ def _decoded(path: Path, interval: _Interval) -> dict[int, int]:
 
     try:
         histogram = HdrHistogram.decode(interval.payload)
-    except HdrCookieException, HdrLengthException, zlib.error, ValueError, IndexError, OverflowError:
+    except (HdrCookieException, HdrLengthException, zlib.error, ValueError, IndexError, OverflowError):
         refuse(path, interval.line, "this histogram is cut off, or older than format 1.2: leave it out, or log again")
     counts = np.ctypeslib.as_array(histogram.counts)
     values = {at: histogram.get_value_from_index(at) for at in np.flatnonzero(counts).tolist()}

@@ -32,7 +32,7 @@ def as_scrapes(path: Path, text: str) -> list[tuple[int, str]] | None:
         return None
     try:
         result = msgspec.json.decode(text, type=_Answer).data.result
-    except msgspec.DecodeError, RecursionError:
+    except (msgspec.DecodeError, RecursionError):
         result = []
     # Every function drops the name, so a series that has one is as it was scraped.
     if not any(each.metric.get("__name__", "").endswith("_bucket") for each in result):

@@ -79,7 +79,7 @@ def _received(pipe: Connection) -> Any:
     """What a lane has sent; an empty text if it has died."""
     try:
         return pipe.recv()
-    except EOFError, OSError:
+    except (EOFError, OSError):
         return ""
 
 

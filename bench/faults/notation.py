@@ -93,7 +93,9 @@ def _check_repeat(text: str, fault: AnyFault, every: int | None, until: int | No
         if until is not None:
             raise UsageError(f"fault {text!r}: 'until' ends the repetitions of 'every': for one fault, write 'for'")
     elif not can_repeat(fault):
-        raise UsageError(f"fault {text!r} lacks 'for': a fault that lasts until the load ends cannot repeat")
+        raise UsageError(
+            f"fault {text!r} lacks 'for': a fault that lasts until the load ends cannot repeat"
+        )
     elif every < max(1, length := length_of(fault)):
         least = f"at least the {exact_duration(length)} that the fault lasts" if length else "above 0"
         raise UsageError(f"fault {text!r}: every {exact_duration(every)} is out of range: {least}")

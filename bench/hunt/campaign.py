@@ -208,7 +208,7 @@ def read_earlier(protocol: str, path: str | None) -> dict[str, Any]:
     try:
         earlier: dict[str, Any] = msgspec.json.decode(json_text(Path(path)))
         known, _ = earlier["protocol"], earlier["seeds"][1]
-    except msgspec.DecodeError, KeyError, TypeError, IndexError:
+    except (msgspec.DecodeError, KeyError, TypeError, IndexError):
         raise UsageError(f"{path} does not hold a campaign") from None
     if known != protocol:
         raise UsageError(f"{path} holds a campaign of {known}, not of {protocol}")

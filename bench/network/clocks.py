@@ -134,7 +134,7 @@ def dates_of(cells: Sequence[str]) -> list[float] | None:
     for day_first in _day_first(list(distinct)):
         try:
             parsed = pd.to_datetime(texts, format="mixed", dayfirst=day_first, utc=True)
-        except ValueError, TypeError, OverflowError:
+        except (ValueError, TypeError, OverflowError):
             continue
         times = ((parsed - parsed.min()) / pd.Timedelta(seconds=1)).to_numpy()[places] + np.array(seconds)
         if not np.isnan(times).any():

@@ -166,7 +166,7 @@ def is_file(text: str) -> bool:
     """Whether an option names a file of measurements."""
     try:
         return text.strip().lower().endswith(_SUFFIXES) or Path(text).is_file()
-    except OSError, ValueError:  # too long for a name, as a mixture may be
+    except (OSError, ValueError):  # too long for a name, as a mixture may be
         return False
 
 

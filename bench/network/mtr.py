@@ -63,7 +63,7 @@ def _json(source: TextFile) -> list[list[Fields]]:
     check_nesting(source.text, source.path)
     try:
         return [[dict(hop) for hop in msgspec.json.decode(source.text)["report"]["hubs"]]]
-    except ValueError, LookupError, TypeError, RecursionError, msgspec.DecodeError:
+    except (ValueError, LookupError, TypeError, RecursionError, msgspec.DecodeError):
         raise UsageError(f"{source.path} looks like the output of mtr --json, but is not one whole report") from None
 
 
@@ -136,7 +136,7 @@ def _hop(path: Path, fields: Fields) -> Hop:
         hop = Hop(host, sent, loss, number("Best"), mean, number("Wrst"), number("StDev"))
         if not (0 <= hop.best <= mean <= hop.worst <= 3.6e6 and hop.sent > 0 and hop.loss >= 0 <= hop.deviation < 1e7):
             raise ValueError
-    except ValueError, OverflowError:
+    except (ValueError, OverflowError):
         raise UsageError(
             f"{path}: the last hop of mtr's report, {host}, is cut off or damaged: it needs Best <= Avg <= Wrst in ms"
         ) from None

@@ -146,6 +146,6 @@ class BulkFiles:
                     piece = packed.read(PIECE_BYTES + 1)
                 if xxhash.xxh3_128_hexdigest(piece) == name:
                     return piece
-        except OSError, EOFError, zlib.error:
+        except (OSError, EOFError, zlib.error):
             raise Lost(file) from None
         raise Lost(file)

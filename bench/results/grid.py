@@ -241,7 +241,7 @@ def check_build(grid: Mapping[str, Sequence[Any]], build: Build) -> None:
     """Raise :class:`UsageError` where the axes are not the parameters of the script's trial function."""
     try:
         parameters = signature_of(build).parameters
-    except TypeError, ValueError:
+    except (TypeError, ValueError):
         return  # a builtin: it will say itself what it cannot take
     if any(each.kind is inspect.Parameter.VAR_KEYWORD for each in parameters.values()):
         return
@@ -257,7 +257,7 @@ def _needed(build: Build) -> list[str]:
     """The parameters without which it cannot be called."""
     try:
         parameters = signature_of(build).parameters.values()
-    except TypeError, ValueError:
+    except (TypeError, ValueError):
         return []
     free = (inspect.Parameter.VAR_POSITIONAL, inspect.Parameter.VAR_KEYWORD)
     return [each.name for each in parameters if each.default is inspect.Parameter.empty and each.kind not in free]
@@ -460,7 +460,7 @@ def _value(name: str, text: str, like: Any) -> Any:
         if isinstance(like, float):
             return _number(name, text)
         return text
-    except ValueError, KeyError:
+    except (ValueError, KeyError):
         raise UsageError(f"{name}={text} is not a value of that axis: write it like {_written(like)}") from None
 
 

@@ -155,7 +155,7 @@ def keep_partial(folder: Path, history: History | None) -> Path | None:
             left.unlink(missing_ok=True)
             return path
         found = finish_history(path)
-    except OSError, UsageError:  # what was streamed stays as it is
+    except (OSError, UsageError):  # what was streamed stays as it is
         return left if left.exists() else None
     if found is not None and len(found):
         return path

@@ -125,7 +125,7 @@ def _floors(place: Path) -> dict[str, Kept]:
     """The kept floors by machine; an unreadable file counts as none, and the next floor replaces it."""
     try:
         return msgspec.json.decode(json_text(place), type=dict[str, Kept])
-    except OSError, UsageError, msgspec.MsgspecError:
+    except (OSError, UsageError, msgspec.MsgspecError):
         return {}
 
 

@@ -65,7 +65,7 @@ def _starting(worker_script: str | None) -> Iterator[None]:
     """
     from ray._private import parameter
 
-    original = parameter.RayParams
+    original: Any = parameter.RayParams
     lean = partial(original, worker_path=worker_script, no_monitor=True, include_log_monitor=False)
     setattr(parameter, "RayParams", lean)  # noqa: B010
     try:

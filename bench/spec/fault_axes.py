@@ -159,7 +159,7 @@ def of_script(
     """
     try:
         parameters = list(signature_of(build).parameters.values())
-    except TypeError, ValueError:
+    except (TypeError, ValueError):
         parameters = []
     named = [each.name for each in parameters if each.kind is not each.VAR_KEYWORD]
     axes = dict(grid)

@@ -103,7 +103,7 @@ class Number(Type):
         try:
             number = self._parsed(given, name) if isinstance(given, str) else given
             value = self._converted(number) if is_number(number) else None
-        except ValueError, OverflowError:
+        except (ValueError, OverflowError):
             value = None
         if value is None:
             raise invalid(name, given, self.takes)
@@ -220,7 +220,7 @@ class Time(Type):
                 return parse_duration(length if length.strip()[-1:].isalpha() else f"{length}s", name)
             if is_number(length) and length >= 0:
                 return nanoseconds(length)
-        except UsageError, OverflowError:
+        except (UsageError, OverflowError):
             pass
         allowed = "write seconds or a unit, as in 10 or 500ms (us, ms, s, min, h)"
         raise UsageError(f"{name} {given!r} is not a duration: {allowed}")

@@ -163,7 +163,7 @@ class Mix(Type):
         pairs = pairs.items() if isinstance(pairs, Mapping) else pairs
         try:
             mix = [(function.strip(), float(share)) for function, share in pairs]
-        except ValueError, TypeError, AttributeError:
+        except (ValueError, TypeError, AttributeError):
             raise UsageError(f"mix {given!r} is malformed: write for example read=0.9,write=0.1") from None
         functions = [function for function, _ in mix]
         for function in functions:

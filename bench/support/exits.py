@@ -42,7 +42,7 @@ def exit_code(command: Callable[[], int | None]) -> int:
         code = _say(str(error), EXIT_HARNESS)
     except Interrupted as error:
         code = _say(f"interrupted: {error}", EXIT_INTERRUPTED)
-    except KeyboardInterrupt, click.Abort:  # only the verb knows what it has stored by now
+    except (KeyboardInterrupt, click.Abort):  # only the verb knows what it has stored by now
         code = _say("interrupted", EXIT_INTERRUPTED)
     except BrokenPipeError:
         code = closed_pipe_exit()

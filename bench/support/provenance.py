@@ -59,7 +59,7 @@ def _git(root: Path, *arguments: str) -> str | None:
             timeout=10,
             check=False,
         )
-    except OSError, subprocess.TimeoutExpired:
+    except (OSError, subprocess.TimeoutExpired):
         return None
     return done.stdout if done.returncode == 0 else None
 
@@ -126,7 +126,7 @@ def _shown(argv: Sequence[str]) -> list[str]:
     program = Path(argv[0])
     try:
         first = program.resolve().relative_to(ROOT).as_posix()
-    except ValueError, OSError:
+    except (ValueError, OSError):
         first = program.name
     if first.startswith((".venv/", "bench/__main__")) or program.name == "bench":
         first = "bench"

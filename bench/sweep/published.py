@@ -271,5 +271,5 @@ def read_reference(folder: Path) -> list[tuple[int, int, dict[str, str]]]:
         with (folder / REFERENCE).open(newline="", encoding="utf-8") as file:
             rows = [{name: text for name, text in row.items() if text} for row in csv.DictReader(file)]
         return [(int(row.pop("#cell")), int(row["seed"]), row) for row in rows]
-    except OSError, KeyError, ValueError, csv.Error:
+    except (OSError, KeyError, ValueError, csv.Error):
         return []

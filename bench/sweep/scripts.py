@@ -53,7 +53,7 @@ def _declaring(what: str | None, paths: Iterable[Path]) -> list[Script]:
     for path in sorted(paths):
         try:
             outline = _outline(path.read_text())
-        except SyntaxError, OSError, UnicodeDecodeError:
+        except (SyntaxError, OSError, UnicodeDecodeError):
             continue
         if "main" in outline.functions if what is None else what in outline.variables:
             found.append(Script(f"{path.parent.name}/{path.stem}", path, outline.summary))

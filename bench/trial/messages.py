@@ -72,7 +72,7 @@ def read_recording(folder: Path) -> Recording | None:
             )
             if fate in kinds:
                 trace.append(TraceEvent(_ns(ended), kinds[fate], peer, node, what, number, ""))
-    except OSError, ValueError, OverflowError:
+    except (OSError, ValueError, OverflowError):
         return None
     return Recording(sorted(trace, key=lambda each: each.at), note.removeprefix("# "))
 

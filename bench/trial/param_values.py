@@ -29,7 +29,7 @@ def _seconds(text: str) -> float:
     except Unreadable:
         try:
             return seconds(parse_duration(text))
-        except UsageError, OverflowError:
+        except (UsageError, OverflowError):
             raise Unreadable from None
 
 

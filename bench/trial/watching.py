@@ -32,7 +32,9 @@ def spot_checked(trial: Trial, last_seed: int = FIRST_SEEDS) -> Trial:
     skewed = trial.clock_offset or trial.clock_drift_ppm
     if skewed or not is_only_measured(trial) or any(isinstance(each, BEYOND_THE_MODEL) for each in trial.faults):
         return trial
-    if not promised(trial, load(trial.protocol)):  # without a model, invariants may be its only check of safety
+    if not promised(
+        trial, load(trial.protocol)
+    ):  # without a model, invariants may be its only check of safety
         return trial
     return replace(trial, derived=replace(trial.derived, last_watched=last_seed))
 

@@ -78,7 +78,7 @@ def yaml_keys(text: str) -> Iterator[Entry]:
         raise Malformed(error.problem_mark.line + 1 if error.problem_mark else 1) from None
     except yaml.reader.ReaderError as error:
         raise Malformed(text.count("\n", 0, error.position) + 1) from None
-    except RecursionError, ValueError, OverflowError:  # nested too deeply, or an escape that is no character
+    except (RecursionError, ValueError, OverflowError):  # nested too deeply, or an escape that is no character
         raise Malformed(1) from None
     for place, document in enumerate(documents):
         if place or not isinstance(document, yaml.MappingNode):

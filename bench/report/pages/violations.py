@@ -236,7 +236,7 @@ def _live(page: Shown, result: SweepResult, row: Row) -> None:
         if (file := evidence.history_file(folder, row.key)) is not None:
             try:
                 history = read_history(file)
-            except OSError, UsageError:
+            except (OSError, UsageError):
                 report_damage(file, "its operations")
         folder = file.parent if file is not None else folder
     elif only(result) is not None:

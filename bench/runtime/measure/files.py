@@ -112,5 +112,5 @@ def of_one_machine(path: Path) -> bool:
     """Whether a file is a table of stalls or syncs that :func:`write` wrote: its times would pass for delays."""
     try:
         return bool(re.search(r"\b(?:stall|sync)_ms\b", opened(path).head(200)))
-    except OSError, ValueError, UsageError:
+    except (OSError, ValueError, UsageError):
         return False

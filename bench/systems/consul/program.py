@@ -76,7 +76,7 @@ class Http:
             if status != HTTPStatus.OK:
                 raise Failed(f"{status} {content.decode(errors='replace')}")
             return json.loads(content)
-        except asyncio.IncompleteReadError, json.JSONDecodeError:
+        except (asyncio.IncompleteReadError, json.JSONDecodeError):
             raise Unsure("the answer was cut short") from None
 
     def close(self) -> None:

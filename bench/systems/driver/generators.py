@@ -49,7 +49,7 @@ async def take(reader: asyncio.StreamReader) -> Any:
     """The next message of the other process; None once that has ended."""
     try:
         return pickle.loads(await reader.readexactly(int.from_bytes(await reader.readexactly(8), "big")))
-    except asyncio.IncompleteReadError, ConnectionError:
+    except (asyncio.IncompleteReadError, ConnectionError):
         return None
 
 

@@ -51,7 +51,7 @@ def occupied(machines: Machines, run: SystemRun) -> Iterator[tuple[str, ...]]:
             warnings += tuple(send_binaries(machines, run.system, builds, run.trial.nodes))
         try:
             yield warnings
-        except HarnessError, UsageError:
+        except (HarnessError, UsageError):
             machines.check_relays()  # servers that have lost their network seem not to start
             raise
 

@@ -78,7 +78,7 @@ async def monitored(member: Member, page: str, timeout_s: float) -> Any:
                 return json.loads((await reader.read()).partition(b"\r\n\r\n")[2])
             finally:
                 writer.close()
-    except OSError, ValueError:
+    except (OSError, ValueError):
         return {}
 
 

@@ -90,7 +90,7 @@ class PekkoCluster(Cluster[PekkoSettings]):
         try:
             with closing(await connect((member.address, member.port), ASK_S)) as connection:
                 up, monitored = map(int, await connection.ask(b"formed\n"))
-        except OSError, Refused, Unsure:
+        except (OSError, Refused, Unsure):
             return False
         nodes = len(self.members)
         return up == nodes and monitored >= min(nodes - 1, self.settings.monitored_by_nr_of_members)

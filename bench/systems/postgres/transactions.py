@@ -29,7 +29,7 @@ async def transact(connection: Any, request: Any, isolation: str, first: str = "
     await connection.execute(f"BEGIN ISOLATION LEVEL {isolation}; {first}")
     try:
         value = await Asking(connection, schema).do(request)
-    except asyncpg.TransactionRollbackError, asyncpg.LockNotAvailableError:
+    except (asyncpg.TransactionRollbackError, asyncpg.LockNotAvailableError):
         await connection.execute("ROLLBACK")
         raise
     await connection.execute("COMMIT")

@@ -76,7 +76,7 @@ class Enclosure:
                         call(*what[1:]).add_done_callback(partial(self._answer, what[0]))
                     else:
                         self._said.put((kind, what[0]))
-            except EOFError, OSError:
+            except (EOFError, OSError):
                 error: Exception = HarnessError(f"the process of the trial's clients ended with {self._child.wait()}")
             except Exception as other:
                 error = other

@@ -76,7 +76,7 @@ def _attempt(words: Sequence[str]) -> str:
     with child, pipe:
         try:
             answer = pipe.recv()
-        except EOFError, OSError:
+        except (EOFError, OSError):
             said = child.communicate()[1].decode(errors="replace").strip()
             return said.partition("\n")[0] or f"unshare ended with {child.returncode}"
         if isinstance(answer, str):

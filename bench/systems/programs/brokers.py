@@ -114,7 +114,7 @@ class ActiveProgram(Program):
         """Whether it accepts a session."""
         try:
             (await BrokerSession.connect(member.port, 1.0)).close()
-        except OSError, Unreachable:
+        except (OSError, Unreachable):
             return False
         return True
 

@@ -68,7 +68,7 @@ class RelayProcess:
                     self.close()  # its late answer would be taken for that of the next order
                     raise HarnessError(f"{self._name} did not answer within {within_s:g} s")
                 answer = self._pipe.recv()
-            except EOFError, OSError:
+            except (EOFError, OSError):
                 self.close()
                 self.check()
                 raise

@@ -196,7 +196,7 @@ class ScriptedLocking(Locking):
         asked = monotonic_ns()
         try:
             held = await self._command("EVAL", TAKE, 2, f"lock:{lock}", f"token:{lock}", owner, self._ttl_ms)
-        except Refused, Unsure:
+        except (Refused, Unsure):
             return None
         if held is None:
             return None

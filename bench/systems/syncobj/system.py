@@ -81,7 +81,7 @@ class Peer(Ours):
             async with asyncio.timeout(PROBE_S):
                 with closing(await connect((member.address, member.port))) as connection:
                     await connection.ask("read k0", PROBE_S)
-        except OSError, Refused, Unsure:
+        except (OSError, Refused, Unsure):
             return False
         return True
 

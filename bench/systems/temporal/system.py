@@ -70,7 +70,7 @@ async def _audit(cluster: TemporalCluster) -> list[Verdict]:
             endings = {order: told or await _ending(client, order) for order, told in list(cluster.endings.items())}
     except WorkflowFailureError as error:
         return [Verdict(name="ledger", verdict="invalid", reason=f"a saga was left half done: {error.cause}")]
-    except TimeoutError, RPCError, RuntimeError:
+    except (TimeoutError, RPCError, RuntimeError):
         return [Verdict(name="ledger", verdict="unknown", reason=f"not every saga ended within {ENDING_S:g} s")]
     return [balanced(cluster.ledger, endings, cluster.supplied)]
 

@@ -58,7 +58,7 @@ class MariaProgram(Program):
         """Whether it accepts a session."""
         try:
             (await MariaSession.connect(member.port, 1.0, member.password)).close()
-        except OSError, Unreachable:
+        except (OSError, Unreachable):
             return False
         return True
 

@@ -50,7 +50,7 @@ def _read(file: Path, valid_s: float) -> Floor | None:
     try:
         age = time.time() - file.stat().st_mtime
         return msgspec.json.decode(file.read_bytes(), type=Floor) if 0 <= age < valid_s else None
-    except OSError, msgspec.MsgspecError:
+    except (OSError, msgspec.MsgspecError):
         return None
 
 

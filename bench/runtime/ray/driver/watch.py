@@ -55,9 +55,7 @@ class Watch:
         self._main = threading.current_thread() is threading.main_thread()
         self._phase, self._limit_s, self._deadline = "", 0.0, float("inf")
         self._asked: dict[str, tuple[Worker, Any, int]] = {}  # place -> process, question, looks it has been open for
-        self._offered: dict[
-            str, tuple[Worker, Any]
-        ] = {}  # place -> process, a call that serves as its next question
+        self._offered: dict[str, tuple[Worker, Any]] = {}  # place -> process, a call that serves as its next question
         self._raylet = raylet_pid() if supervisor.pool.cluster.embedded else 0
         self._over = threading.Event()
         self._lock = threading.Lock()  # held while interrupting, so that nothing is interrupted after close()

@@ -173,7 +173,7 @@ def encoded_size(entry: Entry) -> int:
     """The bytes of a message in a frame. They are estimated for one that cannot be encoded."""
     try:
         return len(_encode(entry))
-    except TypeError, ValueError, OverflowError:
+    except (TypeError, ValueError, OverflowError):
         return size_of(entry[2])
 
 

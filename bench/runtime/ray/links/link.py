@@ -199,7 +199,7 @@ class Outbound:
             async with asyncio.timeout(interface.HELLO_S):
                 await loop.create_connection(lambda: stream, self.address.ip, self.address.port)
                 await stream.answered.wait()
-        except OSError, TimeoutError:
+        except (OSError, TimeoutError):
             if stream.transport is None:
                 self._again()
             else:

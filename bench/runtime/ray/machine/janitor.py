@@ -23,7 +23,7 @@ def started(pid: int) -> str:
     try:
         with open(f"/proc/{pid}/stat") as file:
             return file.read().rpartition(")")[2].split()[19]
-    except OSError, IndexError:
+    except (OSError, IndexError):
         return ""
 
 

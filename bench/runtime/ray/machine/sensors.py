@@ -68,7 +68,7 @@ def cpu_ticks(stat: Path = Path("/proc/stat")) -> Ticks | None:
     try:
         whole, *others = stat.read_text().splitlines()
         user, nice, system, idle, iowait, irq, softirq, stolen = map(int, whole.split()[1:9])
-    except OSError, ValueError:
+    except (OSError, ValueError):
         return None
     wanted = user + nice + system + irq + softirq + stolen
     return Ticks(stolen, wanted, wanted + idle + iowait, max(1, sum(line.startswith("cpu") for line in others)))

@@ -22,7 +22,7 @@ def state_of(pid: int) -> str:
     """The kernel's letter for the state of a process (``R``, ``S``, ``T`` ...); empty if there is no such process."""
     try:
         return Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0]
-    except OSError, IndexError:
+    except (OSError, IndexError):
         return ""
 
 

@@ -40,7 +40,7 @@ def unused_s(cores: set[int], stat: Path = Path("/proc/stat")) -> float | None:
     try:
         lines = {words[0]: words for line in stat.read_text().splitlines() if (words := line.split())}
         ticks = sum(int(word) for core in cores for word in lines[f"cpu{core}"][4:8])  # idle, iowait, irq, softirq
-    except OSError, KeyError, ValueError:
+    except (OSError, KeyError, ValueError):
         return None
     return ticks / os.sysconf("SC_CLK_TCK") if ticks else None
 

@@ -50,7 +50,7 @@ class Tap:
         began = monotonic_ns()
         try:
             body = encode_entries(entries)[1]
-        except TypeError, ValueError, OverflowError:  # a message within the process need not be encodable
+        except (TypeError, ValueError, OverflowError):  # a message within the process need not be encodable
             return
         self._spent += monotonic_ns() - began
         self.note_encoded(fate, began, len(entries), body)

@@ -250,7 +250,7 @@ def _alive(pid: int) -> bool:
     """Whether the process still runs; a dead one that nobody has waited for yet does not."""
     try:
         return Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0] not in ("Z", "X")
-    except OSError, IndexError:
+    except (OSError, IndexError):
         return False
 
 

@@ -58,7 +58,7 @@ async def serve(coordinator: Coordinator, reader: asyncio.StreamReader, writer: 
             except InDoubt as error:
                 answer = Answer("unsure", why=str(error))
             writer.write(frame(answer))
-    except asyncio.IncompleteReadError, ConnectionError:
+    except (asyncio.IncompleteReadError, ConnectionError):
         writer.close()
 
 

@@ -183,7 +183,7 @@ class Coordinator:
             try:
                 async with asyncio.timeout(self._settings.patience_s):
                     await self._settle(database)
-            except Unreachable, TimeoutError:
+            except (Unreachable, TimeoutError):
                 await asyncio.sleep(self._settings.recovery_interval_s)  # it is down
                 continue
             with suppress(TimeoutError):
