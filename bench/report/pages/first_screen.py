@@ -164,14 +164,9 @@ class Opening:
             if with_scores:
                 width = terminal_width() if full_table or self.brief is None else min(WIDTH, terminal_width())
                 sections = [Section(self.scores)] if full_table else self.sections_within(width)
-                # The legends stand together at the end, unless a reader could not tell whose rows they describe.
-                of_rows = [each for each in sections if EVERY_ROW in each.table.legend]
-                apart = of_rows if len({each.table.legend for each in sections}) > 1 else []
-                parts += [_section_text(each, width, with_legend=each in apart) for each in sections]
-                legends = (
-                    each for section in sections if section not in apart for each in sentences(section.table.legend)
-                )
-                below[:0] = filter(None, [" ".join(dict.fromkeys(legends))])
+                tables, legend = _with_legends(sections, width)
+                parts += tables
+                below[:0] = filter(None, [legend])
             else:
                 below.append("The report also has the throughput, latency and harm of each setting.")
             below = [wrapped_text(each) for each in below]
@@ -180,9 +175,18 @@ class Opening:
         return "\n\n".join(filter(None, parts)) + end + "".join(f"\n{each}" for each in below)
 
 
-def _section_text(section: Section, width: int, *, with_legend: bool) -> str:
-    above = wrapped_text(f"{section.heading}{':' * (section.heading[-1:] not in '?.')} {section.sentence}".strip())
-    return "\n".join(filter(None, [above, section.table.text(width), wrapped_text(section.table.legend) * with_legend]))
+def _with_legends(sections: Sequence[Section], width: int) -> tuple[list[str], str]:
+    """The text of each table, and their common legend. What holds for the rows of one table stands beneath it."""
+    legends = [sentences(each.table.legend) for each in sections]
+    tables, common = [], []
+    for section, legend in zip(sections, legends, strict=True):
+        own = [each for each in legend if each.startswith(EVERY_ROW) and not all(each in other for other in legends)]
+        above = f"{section.heading}{':' * (section.heading[-1:] not in '?.')} {section.sentence}".strip()
+        tables.append(
+            "\n".join(filter(None, [wrapped_text(above), section.table.text(width), *map(wrapped_text, own)]))
+        )
+        common += [each for each in legend if each not in own]
+    return tables, " ".join(dict.fromkeys(common))
 
 
 def split(lines: Sequence[str]) -> tuple[str, tuple[str, ...]]:
