@@ -127,7 +127,7 @@ class Description(msgspec.Struct, frozen=True, kw_only=True):
         searches: of a sweep with ``rate=max``, those that have ended; None for any other sweep.
         decide: the latest sitting raced the settings.
         most_finalists: the number of ``--finalists``; 0 without that option.
-        finalists: the cells that were chosen for live trials, the best first; None until they are.
+        finalist_cells: the cells that were chosen for live trials, the best first; None until they are.
         resume: the command line that adds trials to it, without ``--out``; empty if there is none.
         ended_early: trials are missing because the cluster failed.
         variants: the values of the axis ``protocol`` that are labels of ``--variant``.
@@ -170,7 +170,7 @@ class Description(msgspec.Struct, frozen=True, kw_only=True):
     ended_early: bool = False
     decide: bool = False
     most_finalists: int = 0
-    finalists: tuple[Point, ...] | None = None
+    finalist_cells: tuple[Point, ...] | None = None
     resume: str = ""
     variants: tuple[str, ...] = ()
     choose: tuple[str, ...] = ()
@@ -282,8 +282,8 @@ class RunFolder:
         if found.searches:
             searches = tuple(msgspec.structs.replace(each, point=_frozen(each.point)) for each in found.searches)
             found = msgspec.structs.replace(found, searches=searches)
-        if found.finalists:
-            found = msgspec.structs.replace(found, finalists=tuple(map(_frozen, found.finalists)))
+        if found.finalist_cells:
+            found = msgspec.structs.replace(found, finalist_cells=tuple(map(_frozen, found.finalist_cells)))
         skipped = tuple(Skipped(_frozen(each.point), each.reason) for each in found.skipped)
         return msgspec.structs.replace(found, points=tuple(map(_frozen, found.points)), skipped=skipped)
 

@@ -60,6 +60,6 @@ def _only(result: SweepResult, part: StoredPart) -> SweepResult:
         choose=(),
         decide=False,
         most_finalists=0,
-        finalists=None,
+        finalist_cells=None,
     )
     return replace(result, description=description, rows=rows)

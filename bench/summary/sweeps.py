@@ -333,7 +333,7 @@ def _with_finalists(summary: Summary, description: Description) -> Summary:
     return replace(
         summary,
         most_finalists=description.most_finalists,
-        finalists=description.finalists,
+        finalists=description.finalist_cells,
         simulated_only=only(summary, "sim"),
         live_only=live if live.leading else None,
     )

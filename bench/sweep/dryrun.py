@@ -90,8 +90,8 @@ def dry_run(sweep: Sweep, options: Options) -> None:
 def _with_likely_finalists(cells: Sequence[Cell], options: Options) -> list[Cell]:
     """The finalists are not known yet, so those of the folder's last run stand for them, or else the first cells."""
     before = None if options.out is None else RunFolder(options.out).description()
-    if before is not None and before.finalists and before.most_finalists == options.finalists:
-        return only_these_live(cells, before.finalists)
+    if before is not None and before.finalist_cells and before.most_finalists == options.finalists:
+        return only_these_live(cells, before.finalist_cells)
     return only_these_live(cells, [cell.point for cell in cells if cell.lives][: options.finalists])
 
 

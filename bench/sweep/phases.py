@@ -269,7 +269,7 @@ class Phases(Bookkeeping):
         """Leave live trials to the best cells, store which these are, and return whether there are any."""
         points = tuple(cell.point for cell in choose_finalists(self._simulated_so_far(), candidates, count))
         self.cells[:] = only_these_live(candidates, points)
-        self.description = msgspec.structs.replace(self.description, finalists=points)
+        self.description = msgspec.structs.replace(self.description, finalist_cells=points)
         self._save_description(finished=False)
         which = [f"finalists: {'; '.join(map(describe, points))}"] * bool(points)
         for sentence in (*which, *preloads(self.cells, 0, self.live, self.entry), *live_length(self.cells, self.live)):

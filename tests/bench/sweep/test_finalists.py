@@ -63,7 +63,7 @@ def test_each_condition_has_its_own_finalists() -> None:
 def test_conditions_alone_are_ranked_only_by_an_objective() -> None:
     cells = [({"rate": 10}, cell(0.2)), ({"rate": 20}, cell(0.1))]
     assert best(swept(cells), 1) == []
-    assert said.NO_SETTINGS in answer(swept(cells, most_finalists=1, finalists=()))
+    assert said.NO_SETTINGS in answer(swept(cells, most_finalists=1, finalist_cells=()))
     assert best(swept(cells, want="outage"), 1) == [(20,)]
     assert best(outages(0.1), 3) == [(1,)]
 
@@ -94,8 +94,8 @@ def test_a_stored_range_is_still_a_finalist(tmp_path: Path) -> None:
     point = {"election_timeout_s": (0.1, 0.2)}
     folder = RunFolder(tmp_path)
     folder.create()
-    folder.describe(Description(name="raft", question="?", points=(point,), most_finalists=1, finalists=(point,)))
-    assert SweepResult.load(tmp_path).description.finalists == (point,)
+    folder.describe(Description(name="raft", question="?", points=(point,), most_finalists=1, finalist_cells=(point,)))
+    assert SweepResult.load(tmp_path).description.finalist_cells == (point,)
 
 
 def test_a_tie_at_the_cut_is_told() -> None:
@@ -112,7 +112,7 @@ def test_a_finalist_without_a_live_trial_leaves_the_goal_open() -> None:
 def test_one_finalist_under_each_condition_is_compared_with_no_other() -> None:
     grid = [({"nodes": nodes, "rate": rate}, cell(nodes / 10)) for nodes in (3, 5) for rate in (10, 20)]
     points = ({"nodes": 3, "rate": 10}, {"nodes": 3, "rate": 20})
-    result = swept(grid, most_finalists=1, finalists=points, want="outage")
+    result = swept(grid, most_finalists=1, finalist_cells=points, want="outage")
     rows = swept((point, cell(point["rate"] / 10, spec=LIVE)) for point in points).rows
     result = replace(result, rows=(*result.rows, *(msgspec.structs.replace(row, key=f"l{row.key}") for row in rows)))
     assert summarize(result).decisions == ()
@@ -150,7 +150,7 @@ def test_a_dry_run_counts_the_live_trials_of_the_finalists() -> None:
 
 def test_if_no_setting_meets_the_goal_nothing_runs_live(tmp_path: Path) -> None:
     result = bench.run_sweep("raft", {"nodes": [1, 3]}, want="p99 <= 1us", finalists=1, seeds=1, jobs=1, out=tmp_path)
-    assert ({row.result.runtime for row in result.rows}, result.description.finalists) == ({"sim"}, ())
+    assert ({row.result.runtime for row in result.rows}, result.description.finalist_cells) == ({"sim"}, ())
     assert said.NONE_ELIGIBLE in answer(result) and "--finalists 1" in result.description.resume
 
 
