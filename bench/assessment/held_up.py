@@ -11,6 +11,8 @@ from ..trial import Bias, Result
 from .machine import BUSY_NODE, STOPPING
 
 TYPICAL, TAIL, LONGEST = "held_up_p50_s", "held_up_p99_s", "held_up_s"
+UNRECORDED_S = 0.005
+"""A trial does not record whether the machine caused a timer's lateness up to this."""
 
 
 class Delay(NamedTuple):
@@ -62,8 +64,8 @@ def _of_timers(result: Result, bias: Bias) -> Iterator[Delay]:
     quantiles = bias.timer_lateness_p50_s, bias.timer_lateness_p99_s
     stopped = any(fault.kind in STOPPING for fault in result.faults)
     if bias.timer_delay_s is not None:
-        # The quantiles include what such a fault delayed, so only the longest delay is known beside one.
-        typical_s, tail_s = (0.0, 0.0) if stopped else quantiles
+        # The quantiles include what such a fault or a long handler delayed. The longest delay includes neither.
+        typical_s, tail_s = (0.0 if stopped else min(each, max(bias.timer_delay_s, UNRECORDED_S)) for each in quantiles)
         yield Delay("late timers", typical_s, tail_s, bias.timer_delay_s, bias.timer_delay_in_outage_s)
     elif not stopped:
         yield Delay("late timers", *quantiles, bias.timer_lateness_max_s)

@@ -48,7 +48,8 @@ def watched(trial: Trial, folder: Path | None, say: Callable[[str], None]) -> It
     def state() -> State:
         trials = monitor.trials()
         left_s = max(0.0, (last := trials[0].samples[-1]).duration_s - last.at_s) if trials else None
-        return State(total=1, left_s=left_s or None, phase=phase, trials=trials)
+        # During the load, the samples say more recently how far it has come.
+        return State(total=1, left_s=left_s or None, phase="" if left_s else phase, trials=trials)
 
     monitor.show = show
     with ExitStack() as stack:

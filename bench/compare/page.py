@@ -26,6 +26,8 @@ from .sides import Side, load
 
 MOST_PLOTS = 12
 """Only the first cells get a plot, because each takes a tenth of a second or more. Those that changed come first."""
+FIRST_REMARKS = 5
+"""Further remarks are folded, so that the first metrics are in view."""
 LOOKS = {"plain": "", "bad": "invalid", "good": "valid", "note": "unknown"}
 """The class that colours each kind of line."""
 LARGEST_FACTOR = 10.0
@@ -79,6 +81,7 @@ def page(found: Comparison, before: Side, after: Side) -> str:
         remarks=[*words.verdict_lines(found), *(("note", text) for text in words.doubts(found))],
         cells=_cells(found, before, after.named_like(before)),
         most_plots=MOST_PLOTS,
+        first_remarks=FIRST_REMARKS,
         text="\n".join([*(text for _, text in words.lines(found)), conclusion + words.caveat(found)]),
         looks=LOOKS,
     )

@@ -44,16 +44,20 @@ class State(msgspec.Struct, frozen=True, kw_only=True):
         total: the trials that are planned so far, never fewer than ``done``. It is None if that is unknown, as when a
             budget decides. It can change, because a sweep may stop early or add trials.
         left_s: the estimated seconds from ``updated`` until the end, or None if there is no estimate yet.
+        at_most: ``left_s`` is only the rest of a budget, which the run may not need.
         phase: what the run is doing, in a few words.
         trials: the live trials that are running.
+        stopped_by: a sentence on why the run has stopped before its end; empty if it did not stop by itself.
         updated: when this was written, in seconds since the epoch.
     """
 
     done: int = 0
     total: int | None = None
     left_s: float | None = None
+    at_most: bool = False
     phase: str = ""
     trials: tuple[RunningTrial, ...] = ()
+    stopped_by: str = ""
     updated: float = 0.0
 
 
@@ -81,10 +85,14 @@ class StateFile:
     Args:
         folder: the run's folder, which exists.
         state: returns the current state. Another thread calls it.
+
+    Attributes:
+        stopped_by: see :class:`State`.
     """
 
     def __init__(self, folder: Path, state: Callable[[], State]) -> None:
         self._path, self._state = folder / FILE, state
+        self.stopped_by = ""
         self._locked: int | None = None
         self._over = threading.Event()
         self._thread = threading.Thread(target=self._keep_writing, name="state", daemon=True)
@@ -122,7 +130,8 @@ class StateFile:
 
     def _write(self) -> None:
         """Replace the file by one that is already locked. It is not synced, which would delay the servers' syncs."""
-        content = msgspec.json.encode(msgspec.structs.replace(self._state(), updated=time.time()))
+        state = msgspec.structs.replace(self._state(), stopped_by=self.stopped_by, updated=time.time())
+        content = msgspec.json.encode(state)
         beside = self._path.with_name(f".{FILE}.tmp")
         with suppress(OSError):
             beside.unlink(missing_ok=True)  # if it were a link, it could direct the write out of the folder

@@ -125,9 +125,10 @@ class Sampler:
 
 
 def _active(faults: Iterable[Mapping[str, Any]], since: int, until: int) -> Iterator[str]:
-    """Name each fault that was in effect at some time of an interval, so that a short one is shown too."""
+    """Name each fault that began in an interval, however short, and each that lasted for a quarter of it."""
     for fault in faults:
-        if fault["start"] <= until and (fault["end"] is None or fault["end"] > since):
+        lasted = fault["end"] is None or fault["end"] > since + (until - since) / 4
+        if fault["start"] <= until and (lasted or fault["start"] > since):
             targets = fault["targets"]
             named = ", ".join(targets) if len(targets) <= MOST_NAMED else f"of {len(targets)} nodes"
             yield f"{fault['kind']} {named}".strip()

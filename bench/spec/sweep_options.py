@@ -114,7 +114,7 @@ class Options(Running):
         if self.finalists is None:
             return
         if self.finalists < 1:
-            raise UsageError(f"finalists {self.finalists} is out of range: at least 1; for none, give --runtime sim")
+            raise UsageError(f"finalists {self.finalists} is out of range: at least 1, or leave out --finalists")
         if self.publish is not None:
             raise UsageError("--publish needs the same cells in every run, but finalists depend on the trials")
         given = {"--runtime ray": self.runtime == "ray", "--seeds 0": self.seeds == 0, "--no-live": self.live == 0}

@@ -77,7 +77,7 @@ class Summary:
         noun, verb: what the answer calls a group, and how it begins if it is decided. A study has others.
         most_finalists, finalists: the number of ``--finalists``, and the cells that were chosen; None until they are.
         simulated_only, live_only: with finalists, a summary of the groups of each runtime. The answer rests on the
-            live one, which is None without a complete trial.
+            live one, which is None until two finalists, or the only one, have a complete trial.
         conditions: the axes that are conditions, where the groups are too few to tell them from the settings.
     """
 
@@ -319,10 +319,12 @@ def _with_finalists(summary: Summary, description: Description) -> Summary:
     """Add the summary of each runtime, so that no finalist's live number is compared with a simulated one."""
     if not description.most_finalists:
         return summary
+    finalists = description.finalist_cells or ()
 
     def only(whole: Summary, runtime: str, **changes: Any) -> Summary:
         groups = tuple(group for group in whole.groups if group.runtime == runtime)
-        if runtime == "ray":
+        if runtime == "ray":  # an earlier invocation may have had other finalists
+            groups = tuple(group for group in groups if any(part.cell in finalists for part in group.parts))
             changes["conditions"] = conditions_of([group for group in whole.groups if group.runtime == "sim"])
         by_setting = whole.by_setting and only(whole.by_setting, runtime, **changes)
         return replace(
@@ -330,12 +332,14 @@ def _with_finalists(summary: Summary, description: Description) -> Summary:
         )
 
     live = only(summary, "ray", noun="finalist")
+    # One finalist would be recommended only because it ran first.
+    can_answer = len(live.leading) >= max(1, min(2, len(finalists)))
     return replace(
         summary,
         most_finalists=description.most_finalists,
         finalists=description.finalist_cells,
         simulated_only=only(summary, "sim"),
-        live_only=live if live.leading else None,
+        live_only=live if can_answer else None,
     )
 
 

@@ -235,6 +235,9 @@ class Bookkeeping:
 
     def _trials_left(self, runtime: str) -> int:
         """Count the requested trials of a runtime that have not finished."""
+        if runtime == "ray" and self.options.finalists and self.description.finalist_cells is None:
+            planned = self.live * min(self.options.finalists, len(self.cells))
+            return max(0, planned - sum(tally.live for tally in self.board.tallies))
         seeds = self.precision.first if self.precision is not None else self.seeds
         return sum(
             max(0, self.live * cell.lives - tally.live if runtime == "ray" else cell.of(seeds) - tally.sim)

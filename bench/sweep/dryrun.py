@@ -54,8 +54,8 @@ def dry_run(sweep: Sweep, options: Options) -> None:
     workers = options.jobs or usable_cores()
     if options.finalists:
         cells = _with_likely_finalists(cells, options)
-        best = plural(options.finalists, "setting")
-        print(f"live trials: only for the best {best}, or so many under each condition if an axis is one")
+        best = plural(min(options.finalists, len(cells)), "setting")
+        print(f"live trials: only for the best {best} under each condition")
     if is_search(sweep.command, (cell.point for cell in cells)):
         _searches(cells, seeds, live, workers, sweep.runs)
         return

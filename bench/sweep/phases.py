@@ -155,6 +155,7 @@ class Phases(Bookkeeping):
             self._check_hosts()
             with alone(self.folder.path):
                 self._open_folder()
+                self.board.fills_budget = bool(self.seeds and self._endless)
                 with StateFile(self.folder.path, self._state) as state:
                     result = self._run()
                     if self.description.finished:
@@ -164,9 +165,8 @@ class Phases(Bookkeeping):
     def _state(self) -> State:
         """Return how far the sweep has come. Its total is unknown while a budget or the results may add trials."""
         left = self._trials_left("ray") + self._trials_left("sim")
-        endless = self.seeds and self._endless
         adds = self.precision is not None or self.options.decide or self._has_bounds
-        return self.board.state(None if endless or (adds and not left) else left)
+        return self.board.state(None if self.board.fills_budget or (adds and not left) else left)
 
     def _check_hosts(self) -> None:
         """Check the hosts before anything is run or written. A pool on a cluster checks them when it starts."""
@@ -271,6 +271,7 @@ class Phases(Bookkeeping):
         self.cells[:] = only_these_live(candidates, points)
         self.description = msgspec.structs.replace(self.description, finalist_cells=points)
         self._save_description(finished=False)
+        self.board.expect(self._estimate_remaining_s())
         which = [f"finalists: {'; '.join(map(describe, points))}"] * bool(points)
         for sentence in (*which, *preloads(self.cells, 0, self.live, self.entry), *live_length(self.cells, self.live)):
             self.progress.note(sentence)

@@ -108,9 +108,10 @@ class Board:
         seeds, live: trials wanted a cell; a budget may add more seeds.
         phase: what is going on, in a few words.
         deadline: monotonic time at which the budget ends, None without one.
-        remaining_s: estimate of the time left without a deadline, as of the monotonic time ``estimated``.
+        remaining_s: estimate of the time that the planned trials still take, as of the monotonic time ``estimated``.
         ended: no more trials will come.
         race: during a race, which settings remain.
+        fills_budget: trials are added until the deadline.
         searches: a study adds the cells as it goes.
         monitor: has the samples of the live trials that are running.
     """
@@ -127,6 +128,7 @@ class Board:
     ended: bool = False
     race: str = ""
     searches: bool = False
+    fills_budget: bool = False
     estimated: float = field(default_factory=time.monotonic)
     monitor: Monitor = field(default_factory=Monitor)
 
@@ -142,9 +144,16 @@ class Board:
     @property
     def left_s(self) -> float | None:
         """Seconds until the end, as far as known."""
-        if self.deadline is not None:
-            return max(0.0, self.deadline - time.monotonic())
-        return self.remaining_s and max(0.0, self.remaining_s - (time.monotonic() - self.estimated))
+        budget_s = math.inf if self.deadline is None else max(0.0, self.deadline - time.monotonic())
+        if self._only_the_deadline_is_known or (self.fills_budget and self.deadline is not None):
+            return budget_s
+        return self.remaining_s and min(budget_s, max(0.0, self.remaining_s - (time.monotonic() - self.estimated)))
+
+    @property
+    def _only_the_deadline_is_known(self) -> bool:
+        """Whether the results decide how many trials follow, so that the run may end well before its deadline."""
+        is_open = bool(self.race) or self.searches or not self.remaining_s
+        return self.deadline is not None and is_open and not self.fills_budget
 
     def expect(self, remaining_s: float | None) -> None:
         """Set the estimate of the time left, which counts down from now on."""
@@ -159,7 +168,8 @@ class Board:
         """
         done = earlier + self.done
         total = None if to_come is None else done + to_come
-        return State(done=done, total=total, left_s=self.left_s, phase=self.phase, trials=self.monitor.trials())
+        at_most, trials = self._only_the_deadline_is_known, self.monitor.trials()
+        return State(done=done, total=total, left_s=self.left_s, at_most=at_most, phase=self.phase, trials=trials)
 
     def headline(self) -> str:
         """Phase, trials, elapsed and remaining time, in one line."""
@@ -171,7 +181,7 @@ class Board:
             parts.append(f"harm in {plural(harmful, 'trial')}")
         parts.append(f"{time.monotonic() - self.began:.0f} s")
         if self.left_s is not None and not self.ended:
-            parts.append(f"{'at most' if self.race else 'about'} {self.left_s:.0f} s left")
+            parts.append(f"{'at most' if self._only_the_deadline_is_known else 'about'} {self.left_s:.0f} s left")
         return ", ".join(part for part in parts if part)
 
 

@@ -274,7 +274,8 @@ class Bias(msgspec.Struct, frozen=True, kw_only=True):
         gc_pause_max_s, gc_pause_total_s: garbage collection, of the process with the longest, and with the most.
         timer_lateness_p50_s, timer_lateness_p99_s, timer_lateness_max_s: of all processes' timers.
         timer_delay_s, timer_delay_in_outage_s: the longest that a timer was late during the load, and within an outage,
-            while no fault stopped or slowed its process. 0 below 5 ms, and None without actors or up to release 0.7.0.
+            while its process neither computed nor was stopped or slowed by a fault. 0 below 5 ms, and None without
+            actors or up to release 0.7.0.
         steal: of the machine that lost most; see :class:`MachineBias`.
         machines: each of those that took part.
         refused: connections to nodes' processes that did not belong to this trial.

@@ -114,6 +114,7 @@ class Tuning:
             except KeyboardInterrupt:
                 result = self._write(measuring, self.header)
             except Abandoned:
+                state.stopped_by = "Its budget ended during a trial, so it needs a larger one."
                 result = self._write(measuring, msgspec.structs.replace(self.header, cut_short=True))
             finally:
                 measuring.close()

@@ -251,10 +251,10 @@ def _sweep(folder: Path) -> Entry:
         folder.name,
         when=_second(str(sitting.get("time", ""))) or _changed(folder),
         title=description.question,
-        answer=f"Provisional: {answer}" if answer and progress else answer,
+        answer="" if progress else answer,  # a stored answer is that of an earlier invocation
         inputs=typed_arguments(description.sittings, verb) or description.command.removeprefix(f"bench {verb} "),
         commands=f"{searchable(description.sittings)} {description.command}",
-        progress=progress,
+        progress=progress and progress.with_stored(total),
         kind=f"{kind}, {worlds}" if worlds else kind,
         word=word,
         badges=tuple(badges),

@@ -5,7 +5,7 @@ milliseconds to make. The report below them takes seconds of CPU time, which liv
 ``progress.js`` loads the report again only after new trials, and after a pause that grows with that cost.
 """
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
@@ -67,8 +67,16 @@ class Progress:
     @property
     def left(self) -> str:
         """``about 2 min left``; empty without an estimate."""
-        left_s = None if self.state is None else self.state.left_s
-        return "" if left_s is None else f"about {in_words(max(1.0, left_s))} left"
+        if self.state is None or self.state.left_s is None:
+            return ""
+        return f"{'at most' if self.state.at_most else 'about'} {in_words(max(1.0, self.state.left_s))} left"
+
+    def with_stored(self, trials: int) -> Progress:
+        """Return it with this count if it has stopped. Its last state can be a second older than its last trial."""
+        if self.status == "running" or self.state is None:
+            return self
+        total = self.state.total and max(trials, self.state.total)
+        return replace(self, state=msgspec.structs.replace(self.state, done=trials, total=total))
 
     @property
     def brief(self) -> str:

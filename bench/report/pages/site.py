@@ -113,6 +113,8 @@ class Site:
         with self._showing("The run"):
             files = state_of(folder)
             so_far = progress.progress_of(folder, self._again)
+            if so_far is not None and so_far.status == "interrupted" and not so_far.single:
+                so_far = index.entry(folder).progress  # which counts the stored trials
             if so_far is not None and not so_far.has_results:
                 html = progress.alone(so_far, index.entry(folder).title, name)
             else:

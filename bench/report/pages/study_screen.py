@@ -61,7 +61,8 @@ def study_opening(result: SweepResult) -> Opening:
 
 def _advice(study: StudyResult) -> Opening:
     """The opening from what the search stored, without its trials."""
-    lines, stated = study.answer or ("The study has not ended yet.",), study.description.stated
+    unanswered = "The budget ended before there was an answer." if study.cut_short else "The study has not ended yet."
+    lines, stated = study.answer or (unanswered,), study.description.stated
     # A recommendation that may break a constraint must not hide that in a folded part.
     doubts = [line for at, line in enumerate(lines) if at in study.doubts]
     said = [line for at, line in enumerate(lines) if at not in study.doubts]

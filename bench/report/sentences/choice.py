@@ -217,7 +217,7 @@ def _doubt(decision: Decision, winner: Group, summary: Summary, stated: Stated) 
     if bounds := unresolved.bounds_of(decision):
         return f"it depends on which of them meet {listed(bounds)}"
     if (excused := decision.excused.get(_in_doubt(decision))) is not None:
-        return f"the {noun_of(excused)} differs by no more than the machine may have changed it"
+        return f"the machine disturbed the trials enough to explain their difference in the {noun_of(excused)}"
     if min(len(cell.trials) for group in decision.remaining for cell in group.parts) < FEWEST:
         return f"it takes at least {FEWEST} trials per cell to show a difference"
     rival = _in_doubt(decision)

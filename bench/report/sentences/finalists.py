@@ -29,7 +29,7 @@ def sentences(summary: Summary) -> list[str]:
     elif close := sum(len({*each.remaining} - {*own}) for each, own in zip(contests, chosen, strict=True)):
         said.append(f"The simulation does not rule out {plural(close, 'more setting')}: raise --finalists to try more.")
     if summary.live_only is None:
-        return [*said, "No live trial was complete, so this answer rests on the simulation."]
+        return [*said, "Too few live trials were complete, so this answer rests on the simulation."]
     return [*said, *_unmeasured(summary), *_other_leader(summary.answering, contests)]
 
 

@@ -71,7 +71,7 @@ def test_conditions_alone_are_ranked_only_by_an_objective() -> None:
 def confirmed(simulated: list[float], live: dict[int, list[Result]], count: int = 2, **described: Any) -> SweepResult:
     """A grid with these outages, whose first cells are the finalists."""
     finalists = tuple({"nodes": nodes} for nodes in range(1, count + 1))
-    grid = outages(*simulated, most_finalists=count, finalists=finalists, **described)
+    grid = outages(*simulated, most_finalists=count, finalist_cells=finalists, **described)
     rows = swept(({"nodes": nodes}, trials) for nodes, trials in live.items()).rows
     return replace(grid, rows=(*grid.rows, *(msgspec.structs.replace(row, key=f"live{row.key}") for row in rows)))
 
@@ -107,6 +107,17 @@ def test_a_tie_at_the_cut_is_told() -> None:
 def test_a_finalist_without_a_live_trial_leaves_the_goal_open() -> None:
     for live in ({1: cell(1.0, spec=LIVE)}, {}):
         assert summarize(confirmed([0.1, 0.2, 0.4], live, want="outage <= 3s")).outcome.name == "OPEN"
+
+
+def test_the_finalist_that_ran_first_is_not_recommended_for_that() -> None:
+    summary = summarize(confirmed([0.1, 0.2, 0.4], {2: cell(1.0, spec=LIVE)}, want="outage <= 3s"))
+    assert summary.winner is not None and (summary.winner.runtime, summary.winner.cell) == ("sim", {"nodes": 1})
+
+
+def test_the_live_trials_of_earlier_finalists_take_no_part() -> None:
+    result = confirmed([0.1, 0.2, 0.4], {1: cell(1.0, spec=LIVE), 2: cell(1.0, spec=LIVE)})
+    fewer = msgspec.structs.replace(result.description, most_finalists=1, finalist_cells=({"nodes": 1},))
+    assert [group.cell for group in summarize(replace(result, description=fewer)).leading] == [{"nodes": 1}]
 
 
 def test_one_finalist_under_each_condition_is_compared_with_no_other() -> None:

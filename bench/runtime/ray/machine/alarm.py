@@ -8,6 +8,7 @@ from array import array
 from collections.abc import Callable
 from heapq import heappop, heappush, heappushpop
 from itertools import count
+from time import thread_time_ns
 from typing import Any, Protocol
 
 from .hostclock import SHIFT, monotonic_ns
@@ -56,7 +57,8 @@ class Alarm:
 
     Attributes:
         lateness: ns between the time asked for and the call, one value per wake-up.
-        latest: a heap of the latest wake-ups, each as its lateness and the time asked for.
+        latest: a heap of the latest wake-ups, each as the lateness that this thread's own work cannot explain, and the
+            time asked for.
     """
 
     def __init__(self, loop: asyncio.AbstractEventLoop) -> None:
@@ -72,6 +74,7 @@ class Alarm:
         self._set_for = 0  # when the kernel will wake us, if that was far ahead when it was set; else 0
         self.lateness: array[int] = array("q")
         self.latest: list[tuple[int, int]] = []
+        self._worked = thread_time_ns()  # the CPU time of this thread at the last wake-up
         loop.add_reader(self._fd, self._ring)
 
     def at(self, when: int, call: Callable[..., None], *args: Any) -> None:
@@ -139,8 +142,10 @@ class Alarm:
         if heap and (late := now - heap[0][0]) >= 0:
             if len(self.lateness) < _MOST_SAMPLES:
                 self.lateness.append(late)
-            if late > _NOTABLE:
-                (heappush if len(self.latest) < _MOST_NOTABLE else heappushpop)(self.latest, (late, heap[0][0]))
+            # A long handler makes timers late too, and that is the protocol's doing.
+            worked_before, self._worked = self._worked, thread_time_ns()
+            if (held_up := late - (self._worked - worked_before)) > _NOTABLE:
+                (heappush if len(self.latest) < _MOST_NOTABLE else heappushpop)(self.latest, (held_up, heap[0][0]))
         self._armed = 0  # calls that set alarms need not touch the timer: it is set once, below
         try:
             while heap and heap[0][0] <= now:

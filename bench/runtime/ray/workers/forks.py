@@ -49,7 +49,7 @@ class ForkServer:
 
     def close(self) -> None:
         """End it and its workers, and wait for that."""
-        self._process.communicate()
+        self._process.communicate(b"\n")  # a process that the user has forked would keep the pipe from closing
 
 
 class _Worker(socketserver.StreamRequestHandler):
@@ -77,7 +77,7 @@ class _Server(socketserver.ForkingUnixStreamServer):
 
 
 def serve(listener: int) -> None:
-    """Make workers for the connections to a listening socket until standard input is closed. Then kill them all."""
+    """Make a worker per connection to a listening socket until standard input has a line or ends. Then kill them."""
     for name in PRELOADED:
         importlib.import_module(name)
     gc.freeze()  # a collection would write to these objects, and so copy their pages into each worker
