@@ -69,8 +69,9 @@
       document.getElementById("unreachable").hidden = Boolean(html);
       const now = new DOMParser().parseFromString(html, "text/html").getElementById("progress")?.dataset;
       if (now && now.status !== first.status) return reload();
-      if (now) show(html);
-      const newer = now && now.done !== first.done;
+      const running = now?.status === "running";  // a run that has stopped does not change
+      if (running) show(html);
+      const newer = running && now.done !== first.done;
       if (update && newer) update.hidden = false;
       const inUse = !getSelection().isCollapsed || document.activeElement.matches("input, select");
       if (newer && !inUse && performance.now() - loaded > 1000 * watched.dataset.pauseS) return reload();

@@ -1,6 +1,8 @@
 """What a person sees: cells, what is done and failed, and how long it will take."""
 
 import io
+import time
+from dataclasses import replace
 
 import msgspec
 import pytest
@@ -87,3 +89,21 @@ def test_a_percentile_among_the_unserved_requests_is_unanswered() -> None:
     result = fake.result(one.cells[0].trial("sim", 1), latency_s=Latency(p50=0.1, censored=0.4))
     Lines(one, out).finished(one.cells[0], result)
     assert "p99 unanswered" in out.getvalue()
+
+
+@pytest.mark.parametrize(
+    ("estimate_s", "changes", "left_s", "at_most"),
+    [
+        (30, {}, 30, False),
+        (900, {}, 600, False),
+        (30, {"fills_budget": True}, 600, False),
+        (30, {"race": "2 settings remain"}, 600, True),
+        (None, {}, 600, True),
+    ],
+)
+def test_a_budget_is_the_time_left_only_if_the_run_may_need_it(
+    estimate_s: float | None, changes: dict[str, object], left_s: float, at_most: bool
+) -> None:
+    one = replace(board(), deadline=time.monotonic() + 600, **changes)
+    one.expect(estimate_s)
+    assert (one.state(1).left_s, one.state(1).at_most) == (pytest.approx(left_s, abs=5), at_most)

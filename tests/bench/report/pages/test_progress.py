@@ -91,7 +91,7 @@ def test_the_list_distinguishes_the_four_states(tmp_path: Path) -> None:
     assert state() == ("not ended", "", resume)
     with StateFile(folder, lambda: State(done=18, total=180, left_s=600)) as file:
         assert state() == ("running", "18 of 180 trials, about 10 minutes left", "")
-    assert state() == ("interrupted", "18 of 180 trials", resume)
+    assert state() == ("interrupted", "3 of 180 trials", resume), "only these are stored"
     file.remove()
     sweep_of(folder, [])
     assert state() is None

@@ -217,7 +217,7 @@ def test_the_list_follows_a_run_until_it_is_interrupted(tab: Page) -> None:
             states.append(State(done=5, total=9, left_s=20))
             tab.until("document.querySelector('.progress output').value === '5 of 9 trials, about 20 s left'")
         tab.until("document.querySelector('tr[data-status=interrupted] input:checked')")
-        assert texts(tab, ".progress") == ["Interrupted 5 of 9 trials"]
+        assert texts(tab, ".progress") == ["Interrupted 2 of 9 trials"], "only these are stored"
 
 
 @contextmanager
