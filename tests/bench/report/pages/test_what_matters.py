@@ -77,7 +77,7 @@ def test_a_cell_leads_to_the_same_setting_under_the_other_conditions(quorums: Sw
 def test_the_list_of_runs_has_the_inputs_and_the_answer(quorums: SweepResult) -> None:
     entry = index.entry(quorums.folder)
     assert "read_level=1,3" in entry.inputs and entry.answer
-    assert f"<code>{entry.inputs}</code>" in index.page(quorums.folder.parent, [entry])
+    assert f"<code>{entry.inputs}</code>" in re.sub("</?bdi.*?>", "", index.page(quorums.folder.parent, [entry]))
 
 
 def test_the_first_sentence_and_the_own_plots_come_first(quorums: SweepResult, monkeypatch: pytest.MonkeyPatch) -> None:
