@@ -98,6 +98,12 @@ def _only_disturbed(decision: Decision) -> bool:
     return bool(decision.excused) and decision.excused.keys() == decision.doubts.keys()
 
 
+def _is_out_for_good(setting: Group, decision: Decision) -> bool:
+    """Whether a setting with a harm or a violation is ruled out by an outcome, which no repeat takes back."""
+    has_finding = any(each.harmful or each.verdict == "invalid" for each in setting.trials)
+    return has_finding and isinstance(decision.ruled_out.get(setting), str)
+
+
 def _cells_of(settings: Iterable[Group]) -> list[Group]:
     return [cell for setting in settings for cell in setting.parts]
 
@@ -159,7 +165,7 @@ class Judge:
                 attempts[index, row.result.seed] = max(row.attempt, attempts.get((index, row.result.seed), 0))
         jobs = []
         for decision in decisions:
-            for group in _cells_of(decision.groups):
+            for group in _cells_of(each for each in decision.groups if not _is_out_for_good(each, decision)):
                 marks = [disturbances_of(group.trials, metric) for metric in decision.deciding]
                 cell = self._cell(group)
                 hit = (each for each, *found in zip(group.trials, *marks, strict=True) if any(found))

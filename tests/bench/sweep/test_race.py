@@ -101,6 +101,18 @@ def run_always_held_up(trial: Trial, **_: Any) -> tuple[Result, None]:
     return replace(fake.result(trial, 0.3 + trial.seed / 1000 + held_s), bias=Bias(timer_lateness_max_s=held_s)), None
 
 
+def run_held_up_and_invalid(trial: Trial, **options: Any) -> tuple[Result, None]:
+    """As above, but 3 nodes also have a violation."""
+    result, _ = run_always_held_up(trial, **options)
+    broken = replace(result, verdict="invalid", checks={**result.checks, "linearizable": "invalid"})
+    return broken if trial.nodes == 3 else result, None
+
+
+def test_the_trials_of_a_setting_that_a_violation_rules_out_are_not_repeated(tmp_path: Path) -> None:
+    result = run_sweep(sweep_of(3, 5, entry="run_held_up_and_invalid"), out=tmp_path, jobs=1, decide=True, budget=20)
+    assert (summarize(result).form, trials_by_nodes(result)) == ("decided", {3: 3, 5: 3})
+
+
 def test_a_race_ends_undecided_if_the_repeats_are_disturbed_too(tmp_path: Path) -> None:
     result = run_sweep(sweep_of(3, 5, entry="run_always_held_up"), out=tmp_path, jobs=1, decide=True, budget=20)
     assert (summarize(result).form, trials_by_nodes(result)) == ("undecided", {3: 3 * 3, 5: 3})
