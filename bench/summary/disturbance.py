@@ -13,7 +13,16 @@ from statistics import median
 from typing import NamedTuple
 
 from ..assessment.held_up import LONGEST, TAIL, TYPICAL, Delay, delays
-from ..metrics.catalog import LATENCY_COLUMNS, LONGEST_OUTAGE, OUTAGE, THROUGHPUT
+from ..metrics.catalog import (
+    BACK_TO_NORMAL,
+    CATCH_UP,
+    IN_DOUBT,
+    LATENCY_COLUMNS,
+    LONGEST_OUTAGE,
+    OUTAGE,
+    PROPAGATION_MAX,
+    THROUGHPUT,
+)
 from ..trial import Result
 from ..trial.burst import of_throughput
 from ..trial.capacity import CAPACITY
@@ -26,7 +35,10 @@ TIMES = {TYPICAL: 4, TAIL: 4, LONGEST: 1}
 LEAST_S = {TYPICAL: 0.001, TAIL: 0.005, LONGEST: 0.005}
 """An idle machine has delays up to these. They are part of every live number, and no other trial would avoid them."""
 _OUTAGES = (OUTAGE, LONGEST_OUTAGE, "write_outage_s", "read_outage_s")
-_SINGLE = (*_OUTAGES, "detection_s", "leaderless_s")
+_OF_FAILOVER = ("detect_s", "elect_s", "commit_s", "leaderless_s", BACK_TO_NORMAL, CATCH_UP)
+_OF_DETECTORS = ("detection_first_s", "detection_s", "detection_max_s", "spread_s")
+_SINGLE = (*_OUTAGES, *_OF_FAILOVER, *_OF_DETECTORS, IN_DOUBT, PROPAGATION_MAX, "convergence.after_s", "streaming_s")
+"""The lengths of single events, which one delay can lengthen by all of its own length."""
 _OF_STATISTIC = {
     "p50": TYPICAL,
     "mean": TYPICAL,

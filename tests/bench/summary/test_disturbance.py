@@ -164,3 +164,12 @@ def test_beside_a_pause_a_late_timer_marks_an_outage_only_if_it_fell_within_it(
     bias = replace(IDLE, timer_lateness_max_s=0.151, timer_delay_s=0.151, timer_delay_in_outage_s=in_outage_s)
     trials = cell(0.27, spec=LIVE, bias=bias, faults=(FaultRecord(kind="pause", targets=("n1",), start=1, end=2),))
     assert all(disturbances_of(trials, measure("unavailable_s"))) == marked
+
+
+@pytest.mark.parametrize(("late_s", "claimed"), [(0.003, True), (0.062, False)])
+def test_a_time_to_catch_up_that_one_delay_explains_is_no_effect(late_s: float, claimed: bool) -> None:
+    """55 ms less a delay of 62 ms is below 22 ms."""
+    quick = live(metrics={"catch_up_s": 0.022})
+    slow = live(metrics={"catch_up_s": 0.055}, bias=replace(IDLE, generator_lateness_max_s=late_s))
+    found = changes(by_nodes(quick, slow, shown=("catch_up_s",)))
+    assert any(name == "catch_up_s" for name, *_ in found) == claimed
